@@ -342,7 +342,7 @@ final class Follower extends Subscription {
 
         private void readPush() throws IOException {
             long elements = in.number();
-            if (state != State.RUNNING) {
+            if (state.status() != Status.RUNNING) {
                 state = State.RUNNING;
             }
             String kind = in.text();
