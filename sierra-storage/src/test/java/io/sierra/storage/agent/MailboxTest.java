@@ -18,12 +18,12 @@ final class MailboxTest {
 
     private static final class Request extends AppendRequest {
         final int sender;
-        final int number;
+        final int serial;
 
-        Request(int sender, int number) {
+        Request(int sender, int serial) {
             super(new PartitionKey(0, 0), List.of(), List.of(), NoSink.INSTANCE);
             this.sender = sender;
-            this.number = number;
+            this.serial = serial;
         }
     }
 
@@ -42,7 +42,7 @@ final class MailboxTest {
     }
 
     private List<Integer> numbersOf(int sender) {
-        return taken.stream().filter(r -> r.sender == sender).map(r -> r.number).toList();
+        return taken.stream().filter(r -> r.sender == sender).map(r -> r.serial).toList();
     }
 
     @Test
