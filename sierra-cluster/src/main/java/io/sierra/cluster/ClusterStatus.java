@@ -1,5 +1,6 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.membership.Release;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -97,6 +98,11 @@ public record ClusterStatus(
         /** Whether it is up and can be in the same cluster. */
         public boolean takesPart() {
             return isUp && refusal.isEmpty();
+        }
+
+        /** Program that it runs. */
+        public Release release() {
+            return new Release(version, protocol);
         }
 
         /** A node that was never seen. */

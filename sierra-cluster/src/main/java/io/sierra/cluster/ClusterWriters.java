@@ -7,6 +7,7 @@ import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.membership.Release;
 import io.sierra.cluster.membership.Resize;
 import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Member;
@@ -498,6 +499,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         if (isNew || hello.changesTargets(membership.helloOf(node))) {
             hasNews = true;
         }
+        boolean isOtherRelease = remote.releases().onHello(node, hello.release());
         String refusal = membership.onHello(node, incarnation, hello);
         if (refusal != null) {
             if (!refusal.equals(refusals.put(node, refusal))) {
@@ -509,6 +511,9 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
             refusals.remove(node);
             if (isNew) {
                 LOG.info("node {} is there, at {}", node, hello.address());
+            }
+            if (isOtherRelease) {
+                tellOfRelease(node, hello.release());
             }
         }
         if (membership.isMember(node)) {
@@ -532,6 +537,20 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                     wanted);
         }
         look();
+    }
+
+    private void tellOfRelease(int node, Release other) {
+        Release own = announced.release();
+        if (!other.equals(own)) {
+            LOG.info(
+                    "node {} has version {} and this one {}: {}",
+                    node,
+                    other,
+                    own,
+                    other.protocol() < own.protocol()
+                            ? other.limitsBeside(own)
+                            : own.limitsBeside(other));
+        }
     }
 
     /**

@@ -97,6 +97,11 @@ public record Hello(
         }
     }
 
+    /** Program of its node. */
+    public Release release() {
+        return new Release(version, protocol.newest());
+    }
+
     /**
      * Whether its node may be a target of other partitions than before, or of none.
      *

@@ -13,12 +13,14 @@ import java.util.Set;
  *       2 nodes pause for a backup; all go by the last {@code sierradb cluster resize};
  *         idle leaders are silent for longer, and nodes send heartbeats
  *       3 stores list their features, and nodes work with those that know them
- *       4 appends may have conditions on other streams
+ *       4 appends may have conditions on other streams; events can be erased
+ *       5 nodes propose a feature before they use it, and tell their addresses for TLS
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
- * waits until {@link Membership#commonProtocol} is its version. Fields that are added at the end of
- * a message, as of {@link Hello}, need not wait: older nodes do not read them.
+ * waits until {@link Membership#commonProtocol} is its version, or goes only to nodes that have its
+ * {@link Capability}. Fields that are added at the end of a message, as of {@link Hello}, need not
+ * wait: older nodes do not read them.
  *
  * @param newest that the node knows
  * @param oldest that it still can speak
@@ -34,13 +36,16 @@ public record Protocol(int newest, int oldest) {
     public static final int WITH_RESTS = 2;
 
     /** First version in which nodes know that stores have features. */
-    private static final int WITH_FEATURES = 3;
+    static final int WITH_FEATURES = 3;
 
     /** First version in which appends have conditions on other streams. */
     public static final int WITH_CHECKS = 4;
 
+    /** First version in which nodes tell which features are only proposed. */
+    static final int WITH_PROPOSALS = 5;
+
     /** Protocol of this program. */
-    public static final Protocol OWN = new Protocol(4, 1);
+    public static final Protocol OWN = new Protocol(5, 1);
 
     /** Protocol of nodes that do not tell any: they are older than the second version. */
     static final Protocol FIRST = new Protocol(1, 1);

@@ -198,6 +198,10 @@ public final class KnownPartitions {
         return !isHere(partitionId) && table.viewOf(partitionId).voters().contains(self);
     }
 
+    boolean isGone(int node) {
+        return gone.get(node) != 0;
+    }
+
     void onNode(int node, boolean isUp) {
         gone.set(node, isUp ? 0 : 1);
     }

@@ -1,6 +1,8 @@
 package io.sierra.cluster.remote;
 
 import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.membership.Releases;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.Sender;
@@ -21,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +53,7 @@ final class OtherNodes implements AutoCloseable {
     private static final int NOBODY = -1;
 
     private final KnownPartitions known;
+    private final Releases releases;
     private final Sender sender;
     private final AtomicLong lastNumber = new AtomicLong(ThreadLocalRandom.current().nextLong());
     private final Map<Long, Open> open = new ConcurrentHashMap<>();
@@ -63,7 +67,8 @@ final class OtherNodes implements AutoCloseable {
     private record Open(int node, CompletableFuture<Answer> answer) {}
 
     /** Asks the nodes of a cluster. */
-    OtherNodes(KnownPartitions known, Sender sender) {
+    OtherNodes(KnownPartitions known, Releases releases, Sender sender) {
+        this.releases = releases;
         this.known = known;
         this.sender = sender;
     }
@@ -78,6 +83,7 @@ final class OtherNodes implements AutoCloseable {
      *
      * @param patience after which it is given up, once each node was asked
      * @throws PartitionUnreachableException if no node has answered
+     * @throws OlderReleaseException if no node that has the partition knows the question
      */
     Answer.Found ask(Question question, Duration patience) throws IOException {
         return search(question.parts(), _ -> question, patience);
@@ -112,7 +118,9 @@ final class OtherNodes implements AutoCloseable {
         String reason = "";
         for (int attempt = 0; !left.isEmpty(); attempt++) {
             List<Question.Part> unanswered = new ArrayList<>();
-            for (Map.Entry<Integer, List<Question.Part>> asked : byNode(left, attempt).entrySet()) {
+            Capability needed = search.about(left).needs();
+            for (Map.Entry<Integer, List<Question.Part>> asked :
+                    byNode(left, needed, attempt).entrySet()) {
                 switch (ask(asked.getKey(), search.about(asked.getValue()))) {
                     case Answer.Found found -> {
                         answers.add(found);
@@ -162,19 +170,31 @@ final class OtherNodes implements AutoCloseable {
     }
 
     /** Partitions by the node to ask: at first the leaders, since others may lag a little. */
-    private Map<Integer, List<Question.Part>> byNode(List<Question.Part> parts, int attempt) {
+    private Map<Integer, List<Question.Part>> byNode(
+            List<Question.Part> parts, @Nullable Capability needed, int attempt)
+            throws OlderReleaseException {
         Map<Integer, List<Question.Part>> byNode = new HashMap<>();
         for (Question.Part part : parts) {
-            byNode.computeIfAbsent(holderOf(part.partitionId(), attempt), _ -> new ArrayList<>())
+            byNode.computeIfAbsent(
+                            holderOf(part.partitionId(), needed, attempt), _ -> new ArrayList<>())
                     .add(part);
         }
         return byNode;
     }
 
-    private int holderOf(int partitionId, int attempt) {
-        List<Integer> holders = known.holdersOf(partitionId);
-        if (holders.isEmpty()) {
+    private int holderOf(int partitionId, @Nullable Capability needed, int attempt)
+            throws OlderReleaseException {
+        List<Integer> all = known.holdersOf(partitionId);
+        if (all.isEmpty()) {
             return NOBODY;
+        }
+        List<Integer> holders =
+                all.stream().filter(node -> refusalOf(needed, node) == null).toList();
+        if (holders.stream().allMatch(known::isGone)) {
+            for (int node : all) {
+                require(needed, node);
+            }
+            holders = all;
         }
         long now = System.nanoTime();
         List<Integer> inOrder = new ArrayList<>();
@@ -183,16 +203,32 @@ final class OtherNodes implements AutoCloseable {
         return inOrder.get(attempt % inOrder.size());
     }
 
+    private @Nullable String refusalOf(@Nullable Capability needed, int node) {
+        return needed == null ? null : releases.refusalOf(needed, node);
+    }
+
+    private void require(@Nullable Capability needed, int node) throws OlderReleaseException {
+        String refusal = refusalOf(needed, node);
+        if (refusal != null) {
+            throw new OlderReleaseException(refusal);
+        }
+    }
+
     private boolean isDistrusted(int node, long nowNanos) {
         Long until = distrustedUntil.get(node);
         return until != null && until - nowNanos > 0;
     }
 
-    /** Asks one node, once. */
+    /**
+     * Asks one node, once.
+     *
+     * @throws OlderReleaseException if it does not know the question
+     */
     Answer ask(int node, Question question) throws IOException {
         if (node == NOBODY) {
             return new Answer.NotHere("nobody is known to have it");
         }
+        require(question.needs(), node);
         Semaphore places = room.computeIfAbsent(node, _ -> new Semaphore(MAX_OPEN));
         try {
             if (!places.tryAcquire(SILENCE_NANOS, TimeUnit.NANOSECONDS)) {

@@ -1,5 +1,6 @@
 package io.sierra.cluster.remote;
 
+import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.protocol.event.EventGrouping;
@@ -31,6 +32,11 @@ sealed interface Question {
      * or says that it does not.
      */
     List<Part> parts();
+
+    /** Capability without which a node is not asked this; null if all releases understand it. */
+    default @Nullable Capability needs() {
+        return null;
+    }
 
     /**
      * A partition up to the end of a read.
@@ -100,7 +106,12 @@ sealed interface Question {
      *
      * @param streamId whose erasures count; null for all
      */
-    record Erasures(List<Part> parts, @Nullable StreamId streamId) implements Question {}
+    record Erasures(List<Part> parts, @Nullable StreamId streamId) implements Question {
+        @Override
+        public Capability needs() {
+            return Capability.ERASE_STATUS;
+        }
+    }
 
     default void write(MessageWriter out) {
         switch (this) {

@@ -92,9 +92,20 @@ final class ReadService implements AutoCloseable {
     }
 
     private void answer(int node, long number, MessageReader in) {
+        Question question;
+        try {
+            question = Question.read(in);
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "node {} has asked what this version does not understand: {}",
+                    node,
+                    e.toString());
+            send(node, notHere(number, e.toString()));
+            return;
+        }
         MessageWriter out;
         try {
-            out = answerTo(Question.read(in), number);
+            out = answerTo(question, number);
         } catch (IOException e) {
             LOG.warn("a read of node {} has failed: {}", node, e.toString());
             out = notHere(number, String.valueOf(e.getMessage()));

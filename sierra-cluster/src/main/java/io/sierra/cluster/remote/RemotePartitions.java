@@ -1,6 +1,7 @@
 package io.sierra.cluster.remote;
 
 import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.membership.Releases;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.routing.MessageReader;
@@ -34,6 +35,7 @@ public final class RemotePartitions implements AutoCloseable {
 
     private final Partitioning partitioning;
     private final KnownPartitions known;
+    private final Releases releases = new Releases();
     private final MetadataBroadcast metadata;
     private final OtherNodes others;
     private final ReadService service;
@@ -78,7 +80,7 @@ public final class RemotePartitions implements AutoCloseable {
         this.partitioning = partitioning;
         this.known = new KnownPartitions(self, table, partitionCount);
         this.metadata = new MetadataBroadcast(self.node(), partitionCount, table, store, sender);
-        this.others = new OtherNodes(known, sender);
+        this.others = new OtherNodes(known, releases, sender);
         this.service =
                 new ReadService(
                         store,
@@ -141,6 +143,11 @@ public final class RemotePartitions implements AutoCloseable {
         return known;
     }
 
+    /** Releases of the other nodes, which decide what they are asked. */
+    public Releases releases() {
+        return releases;
+    }
+
     /** Takes a message of another node. Never blocks. */
     public void onMessage(int node, byte[] message) {
         MessageReader in = new MessageReader(message);
@@ -155,7 +162,10 @@ public final class RemotePartitions implements AutoCloseable {
                 default -> others.onAnswer(node, in);
             }
         } catch (RuntimeException e) {
-            LOG.warn("node {} has sent what this version does not understand", node, e);
+            LOG.warn(
+                    "node {} has sent what this version does not understand: {}",
+                    node,
+                    e.toString());
         }
     }
 

@@ -110,7 +110,10 @@ public final class Replicas {
                 }
             }
         } catch (RuntimeException e) {
-            LOG.warn("node {} has sent what this version does not understand", node, e);
+            LOG.warn(
+                    "node {} has sent what this version does not understand: {}",
+                    node,
+                    e.toString());
         }
         received.forEach((agent, envelopes) -> agent.receive(node, envelopes, length));
     }

@@ -181,7 +181,10 @@ public final class AppendRouter implements AutoCloseable {
         try {
             content = RouterMessage.read(message);
         } catch (IllegalArgumentException e) {
-            LOG.warn("node {} has sent what this version does not understand", fromNode, e);
+            LOG.warn(
+                    "node {} has sent what this version does not understand: {}",
+                    fromNode,
+                    e.toString());
             return;
         }
         switch (content) {

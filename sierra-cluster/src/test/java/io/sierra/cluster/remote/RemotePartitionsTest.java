@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.membership.Release;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.routing.MessageReader;
@@ -293,6 +295,41 @@ final class RemotePartitionsTest {
             assertThatThrownBy(question)
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("older version");
+        }
+    }
+
+    @Test
+    void erasuresOn_nodeOfAnOlderRelease_isRefusedWithoutAQuestion() throws IOException {
+        RemotePartitions asking = nodes.getFirst();
+        asking.releases().onHello(1, new Release("0.0.7", 2));
+
+        assertThatThrownBy(() -> asking.erasuresOn(1, List.of(), /* streamId= */ null))
+                .isInstanceOf(OlderReleaseException.class)
+                .hasMessage(
+                        "EERASED cannot be used until node 1, which has version 0.0.7 (protocol 2),"
+                                + " is upgraded");
+        assertThat(questions).hasValue(0);
+
+        asking.releases().onHello(1, new Release("0.0.8", Protocol.OWN.newest()));
+        assertThat(asking.erasuresOn(1, List.of(), /* streamId= */ null).waiting()).isZero();
+    }
+
+    @Test
+    void ask_someHoldersOfAnOlderRelease_asksTheOthersOrNamesOne() throws IOException {
+        RemotePartitions asking = nodes.getFirst();
+        List<Integer> asked = new ArrayList<>();
+        Question question = new Question.Erasures(List.of(new Question.Part(partitionId, 0)), null);
+        asking.releases().onHello(1, new Release("0.0.7", 2));
+        try (OtherNodes others =
+                new OtherNodes(asking.known(), asking.releases(), (node, _) -> !asked.add(node))) {
+            assertThatThrownBy(() -> others.ask(question, Duration.ZERO))
+                    .isInstanceOf(PartitionUnreachableException.class);
+            assertThat(asked).containsOnly(2);
+
+            asking.onNode(2, /* isUp= */ false);
+            assertThatThrownBy(() -> others.ask(question, Duration.ZERO))
+                    .isInstanceOf(OlderReleaseException.class)
+                    .hasMessageContaining("node 1");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.server.resp;
 
+import io.sierra.cluster.remote.OlderReleaseException;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.PartitionFailedException;
@@ -21,6 +22,8 @@ public final class ReadFailures {
                     new Failure.ListIncomplete(listing.bucketId(), listing.segmentsLeft());
             case PartitionUnreachableException unreachable ->
                     new Failure.PartitionUnreachable(unreachable.partitionId());
+            case OlderReleaseException older ->
+                    new Failure.InvalidArgument(String.valueOf(older.getMessage()));
             default -> new Failure.ReadFailed(String.valueOf(e.getMessage()));
         };
     }

@@ -3,12 +3,16 @@ package io.sierra.server.cli.cluster;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.cluster.membership.Release;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.Lag;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -129,13 +133,27 @@ final class StatusReport {
     }
 
     private void printVersions(PrintWriter out) {
-        List<Integer> outdated = health.outdated().stream().map(Member::index).toList();
-        if (!outdated.isEmpty()) {
-            out.printf(
-                    "node %s has an older version: until it is upgraded, no node uses what it does"
-                            + " not know%n",
-                    indexes(outdated));
+        Member newest =
+                status.nodes().stream()
+                        .filter(Member::isUp)
+                        .max(Comparator.comparingInt(Member::protocol))
+                        .orElse(null);
+        if (newest == null) {
+            return;
         }
+        Map<Release, List<Integer>> outdated = new LinkedHashMap<>();
+        health.outdated()
+                .forEach(member ->
+                        outdated.computeIfAbsent(member.release(), _ -> new ArrayList<>())
+                                .add(member.index()));
+        outdated.forEach((release, nodes) ->
+                out.printf(
+                        "node %s has version %s and node %d has %s: %s%n",
+                        indexes(nodes),
+                        release,
+                        newest.index(),
+                        newest.release(),
+                        release.limitsBeside(newest.release())));
     }
 
     private static String indexes(List<Integer> nodes) {

@@ -170,13 +170,14 @@ final class StatusCommandTest {
 
     @Test
     void status_nodeOfAnOlderVersion_isNamed() {
-        cluster.protocols = List.of(2, 1, 2);
+        cluster.protocols = List.of(4, 2, 2);
 
         assertThat(status().out())
                 .contains(
                         "\n"
-                                + "node 1 has an older version: until it is upgraded, no node uses"
-                                + " what it does not know\n");
+                                + "node 1, 2 has version 1.2.3 (protocol 2) and node 0 has 1.2.3"
+                                + " (protocol 4): until the end of the upgrade do without stream"
+                                + " ids of more than 64 bytes, ECHECK, EERASE, EERASED\n");
     }
 
     @Test

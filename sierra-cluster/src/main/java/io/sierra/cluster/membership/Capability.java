@@ -1,0 +1,29 @@
+package io.sierra.cluster.membership;
+
+/** Things that users can do only if the nodes that take part know a later {@link Protocol}. */
+public enum Capability {
+    CUTS(Protocol.WITH_CUTS, "backups of one instant"),
+    RESIZE(Protocol.WITH_RESIZE, "`cluster resize`"),
+    LONG_IDS(Protocol.WITH_FEATURES, "stream ids of more than 64 bytes"),
+    CHECKS(Protocol.WITH_CHECKS, "ECHECK"),
+    ERASURES(Protocol.WITH_CHECKS, "EERASE"),
+    ERASE_STATUS(Protocol.WITH_CHECKS, "EERASED");
+
+    private final int protocol;
+    private final String title;
+
+    Capability(int protocol, String title) {
+        this.protocol = protocol;
+        this.title = title;
+    }
+
+    /** First version of the protocol that has it. */
+    int protocol() {
+        return protocol;
+    }
+
+    /** Name that users know it by. */
+    String title() {
+        return title;
+    }
+}
