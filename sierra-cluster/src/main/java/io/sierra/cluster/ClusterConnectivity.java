@@ -36,10 +36,13 @@ final class ClusterConnectivity implements Connectivity {
                 return id;
             }
         }
+        return hearsMajority() ? COMPLETE : partitionIds[0];
+    }
+
+    @Override
+    public boolean hearsMajority() {
         Set<Integer> all = nodes;
-        return 2 * all.stream().filter(this::hears).count() > all.size()
-                ? COMPLETE
-                : partitionIds[0];
+        return 2 * all.stream().filter(this::hears).count() > all.size();
     }
 
     private boolean hears(int node) {

@@ -18,6 +18,7 @@ import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.spec.CommandTable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +66,7 @@ public final class SierraServer implements AutoCloseable {
         ServerFacts facts =
                 ServerFacts.ofStart(port::get, options.maxConnections(), IoModel.best().name());
         InfoReport info = new InfoReport(facts, metrics, node);
-        Groups groups = new Groups(node);
+        Groups groups = new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()));
         Commands commands = new Commands(table, options, node::keyRule, facts, info, groups);
         ClientListener listener =
                 ClientListener.start(

@@ -24,6 +24,11 @@ public interface Connectivity {
     /** Finds one of these partitions whose new events the node may miss, or {@link #COMPLETE}. */
     int firstUnheard(int[] partitionIds);
 
+    /** Whether the node hears most nodes of its cluster, itself included. */
+    default boolean hearsMajority() {
+        return true;
+    }
+
     /** Time after which a subscription that owes heartbeats ends because of that. */
     Duration patience();
 }

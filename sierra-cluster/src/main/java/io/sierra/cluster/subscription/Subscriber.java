@@ -28,6 +28,14 @@ public interface Subscriber {
     /** Called when nothing was sent for a while; only if that was asked for. */
     void onHeartbeat(Positions positions);
 
+    /**
+     * Whether its subscription goes on with the other partitions while one cannot be read, and
+     * tries that one again. Otherwise it ends. The positions have to be known from the start.
+     */
+    default boolean outlivesFailedPartitions() {
+        return false;
+    }
+
     /** Takes the reason why the subscription has ended; only {@link #flush} follows. */
     void onFailure(Failure failure);
 

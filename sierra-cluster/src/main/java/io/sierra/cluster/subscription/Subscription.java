@@ -8,9 +8,13 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * positions and nothing else, however far the end is.
  *
  * <p>A partition may be on other nodes, and none of them may answer. The subscription then goes on
- * with other partitions and tries that one again.
+ * with other partitions and tries that one again. It does the same with a partition that is damaged
+ * or out of service if its subscriber {@linkplain Subscriber#outlivesFailedPartitions wants that}.
  *
  * <p>History and live events are read alike, from the log, so there is no point at which an event
  * could be lost or doubled between the two.
@@ -41,7 +46,7 @@ public final class Subscription implements Feed {
     /** Cost of reading a stream or partition that may have nothing, as a number of events. */
     private static final int SOURCE_COST = 8;
 
-    /** Pause before a partition is tried again whose nodes did not answer. */
+    /** Pause before a partition is tried again that could not be read. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Approximate memory that it takes besides its sources. */
@@ -53,6 +58,7 @@ public final class Subscription implements Feed {
     private final SubscriptionOwner owner;
     private final EventFilter filter;
     private final Subscriber subscriber;
+    private final boolean outlivesFailures;
     private final Window window;
     private final Pump pump;
     private final List<WatchedSource> watchedSources = new ArrayList<>();
@@ -60,6 +66,9 @@ public final class Subscription implements Feed {
     private final int[] partitionIds;
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
     private final AtomicBoolean ended = new AtomicBoolean();
+
+    /** Reasons why the last read of a partition has failed, by its id. Written by the pump. */
+    private final Map<Integer, String> readProblems = new ConcurrentHashMap<>();
 
     /** Sources that may have something to read. */
     private final ArrivalQueue<WatchedSource> ready = new ArrivalQueue<>();
@@ -86,6 +95,7 @@ public final class Subscription implements Feed {
         this.owner = owner;
         this.filter = settings.filter();
         this.subscriber = subscriber;
+        this.outlivesFailures = subscriber.outlivesFailedPartitions();
         this.window = new Window(settings.window(), settings.acknowledgedEnd());
         this.nextCursor = settings.firstCursor();
         this.pump = new Pump(executor, settings);
@@ -108,7 +118,7 @@ public final class Subscription implements Feed {
             ready.add(watched);
             Failure reason = owner.outOfService(watched.source.partitionId());
             if (reason != null) {
-                fail(reason);
+                watched.onFailure(reason);
             }
         }
         if (ended.get()) {
@@ -153,6 +163,11 @@ public final class Subscription implements Feed {
         return new Progress(nextCursor, acknowledged, window.width(), List.copyOf(found));
     }
 
+    /** Reason why the last read of a partition has failed; null if it has not. Any thread. */
+    public @Nullable String readProblemOf(int partitionId) {
+        return readProblems.get(partitionId);
+    }
+
     /** Number of streams or partitions. */
     int sourceCount() {
         return watchedSources.size();
@@ -192,7 +207,11 @@ public final class Subscription implements Feed {
 
         @Override
         public void onFailure(Failure reason) {
-            fail(reason);
+            if (outlivesFailures) {
+                onArrival(); // the pump puts it aside
+            } else {
+                fail(reason);
+            }
         }
     }
 
@@ -202,8 +221,8 @@ public final class Subscription implements Feed {
         private final Heartbeat heartbeat;
         private volatile @Nullable Future<?> timer;
 
-        /** Sources whose nodes did not answer; they are tried again when {@link #isRetryDue}. */
-        private final List<WatchedSource> unreachable = new ArrayList<>();
+        /** Sources that could not be read; they are tried again when {@link #isRetryDue}. */
+        private final Set<WatchedSource> unreadable = new LinkedHashSet<>();
 
         private volatile boolean isRetryDue = true;
 
@@ -223,6 +242,9 @@ public final class Subscription implements Feed {
 
         /** Whether an event that is wanted had to stay because of the window. */
         private boolean windowClosed;
+
+        /** Whether the subscriber is taking an event: after a failure it has a part of it. */
+        private boolean isHandingOver;
 
         /** Source whose events are being visited. */
         private @Nullable Source current;
@@ -310,8 +332,8 @@ public final class Subscription implements Feed {
         private void deliver() throws IOException {
             budget = SLICE_EVENTS;
             if (isRetryDue) {
-                unreachable.forEach(ready::add);
-                unreachable.clear();
+                unreadable.forEach(ready::add);
+                unreadable.clear();
             }
             if (!begin()) {
                 return;
@@ -337,6 +359,9 @@ public final class Subscription implements Feed {
          * @return whether all have begun
          */
         private boolean begin() throws IOException {
+            if (outlivesFailures) {
+                begun = watchedSources.size(); // no position has to be looked for
+            }
             while (begun < watchedSources.size() && budget > 0) {
                 if (isNextLoading() || !isRetryDue) {
                     return false;
@@ -385,7 +410,7 @@ public final class Subscription implements Feed {
             if (!ready.isEmpty()) {
                 return false;
             }
-            if (!unreachable.isEmpty()) {
+            if (!unreadable.isEmpty()) {
                 return true; // there is more, which cannot be read now
             }
             if (moved && tellsCaughtUp) {
@@ -408,18 +433,37 @@ public final class Subscription implements Feed {
             Source source = watched.source;
             current = source;
             windowClosed = false;
+            if (outlivesFailures && (unreadable.contains(watched) || !isServed(source))) {
+                putAside(watched);
+                return true;
+            }
             boolean more;
             try {
                 more = source.read(reader, visitor);
-            } catch (PartitionUnreachableException _) {
-                unreachable.add(watched);
-                retryLater();
+            } catch (IOException e) {
+                if (isHandingOver
+                        || !(outlivesFailures || e instanceof PartitionUnreachableException)) {
+                    throw e;
+                }
+                readProblems.put(source.partitionId(), String.valueOf(e.getMessage()));
+                putAside(watched);
                 return true;
             }
+            readProblems.remove(source.partitionId());
             if (more || windowClosed) { // the event that had to stay may be the last one
                 ready.add(watched);
             }
             return !windowClosed;
+        }
+
+        private boolean isServed(Source source) {
+            return owner.outOfService(source.partitionId()) == null
+                    && !owner.isLoading(source.partitionId());
+        }
+
+        private void putAside(WatchedSource watched) {
+            unreadable.add(watched);
+            retryLater();
         }
 
         private boolean onEvent(EventView event) {
@@ -437,7 +481,9 @@ public final class Subscription implements Feed {
             }
             nextCursor = cursor + 1;
             heartbeat.onSent();
+            isHandingOver = true;
             full = !subscriber.onEvent(cursor, event);
+            isHandingOver = false;
             return !full && budget > 0;
         }
 
@@ -448,7 +494,7 @@ public final class Subscription implements Feed {
             if (!heartbeat.needsTimer()) {
                 return;
             }
-            int unheard = owner.connectivity().firstUnheard(partitionIds);
+            int unheard = firstUnheard();
             boolean isCutOff = unheard != Connectivity.COMPLETE;
             if (heartbeat.isDue()) {
                 if (!isCutOff && begun == watchedSources.size() && subscriber.isReady()) {
@@ -464,6 +510,13 @@ public final class Subscription implements Feed {
             if (ended.get()) {
                 cancelTimer();
             }
+        }
+
+        private int firstUnheard() {
+            Connectivity connectivity = owner.connectivity();
+            return outlivesFailures && connectivity.hearsMajority()
+                    ? Connectivity.COMPLETE
+                    : connectivity.firstUnheard(partitionIds);
         }
 
         /** Cancels the timer, which would keep an ended subscription in memory. */

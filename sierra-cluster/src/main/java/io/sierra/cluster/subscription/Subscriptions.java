@@ -154,7 +154,16 @@ public final class Subscriptions implements AutoCloseable {
         return problemWithCount(partitionIds.length);
     }
 
-    private @Nullable Failure problemWithCount(int count) {
+    /** Reason why no events of a partition come to this node now; null if they may. */
+    public @Nullable Failure problemOf(int partitionId) {
+        Failure failure = outOfService.apply(partitionId);
+        boolean isHeard =
+                connectivity.get().firstUnheard(new int[] {partitionId}) == Connectivity.COMPLETE;
+        return failure != null || isHeard ? failure : new Failure.NoLeader(partitionId);
+    }
+
+    /** Reason why there is no room for so many more streams and partitions; null if there is. */
+    public @Nullable Failure problemWithCount(int count) {
         return sources.get() + count > MAX_SOURCES
                 ? new Failure.TooManySubscriptions(MAX_SOURCES)
                 : null;

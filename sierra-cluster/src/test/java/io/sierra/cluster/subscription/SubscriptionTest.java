@@ -43,6 +43,7 @@ final class SubscriptionTest {
         final List<FutureTask<?>> timers = new ArrayList<>();
         Runnable whileStarting = () -> {};
         int unheard = COMPLETE;
+        boolean hearsMajority = true;
         long now;
         boolean loading;
         @Nullable Failure outOfService;
@@ -66,6 +67,11 @@ final class SubscriptionTest {
         @Override
         public int firstUnheard(int[] partitionIds) {
             return unheard;
+        }
+
+        @Override
+        public boolean hearsMajority() {
+            return hearsMajority;
         }
 
         @Override
@@ -128,7 +134,13 @@ final class SubscriptionTest {
         final List<String> taken = new ArrayList<>();
         final List<String> sent = new ArrayList<>();
         boolean ready = true;
+        boolean outlivesFailures;
         @Nullable Error problem;
+
+        @Override
+        public boolean outlivesFailedPartitions() {
+            return outlivesFailures;
+        }
 
         @Override
         public boolean isReady() {
@@ -606,6 +618,52 @@ final class SubscriptionTest {
         log.damage(Long.MAX_VALUE, new AssertionError());
         owner.pass(500);
         assertThat(recorder.take()).containsExactly("2:0/1", "caughtup 0=2 1=1");
+    }
+
+    @Test
+    void read_damaged_isTriedAgainIfTheSubscriberOutlivesIt() {
+        recorder.outlivesFailures = true;
+        append(0, A);
+        append(0, A);
+        append(1, StreamId.of("größe"));
+        log.damage(1, new IOException("of the test"));
+        Subscription subscription = open(100, partition(0, 0), partition(1, 0));
+        subscription.start();
+        executor.runAll();
+        assertThat(recorder.take()).containsExactly("0:0/0", "1:1/0");
+        assertThat(subscription.readProblemOf(0)).isEqualTo("of the test");
+        log.damage(Long.MAX_VALUE, new AssertionError());
+        owner.pass(500);
+        assertThat(recorder.take()).containsExactly("2:0/1", "caughtup 0=2 1=1");
+        assertThat(subscription.readProblemOf(0)).isNull();
+    }
+
+    @Test
+    void start_outOfService_waitsIfTheSubscriberOutlivesIt() {
+        recorder.outlivesFailures = true;
+        append(0, A);
+        owner.outOfService = new Failure.PartitionFailed(0, "of the test");
+        open(100, partition(0, 0)).start();
+        executor.runAll();
+        assertThat(recorder.take()).isEmpty();
+        owner.outOfService = null;
+        owner.pass(500);
+        assertThat(recorder.take()).containsExactly("0:0/0", "caughtup 0=1");
+    }
+
+    @Test
+    void heartbeat_ofASubscriberThatOutlivesPartitions_endsOnlyWithoutAMajority() {
+        recorder.outlivesFailures = true;
+        owner.unheard = 0;
+        open(new SubscriptionSettings(EventFilter.ALL, 100, false, 10), partition(0, 0)).start();
+        executor.runAll();
+        owner.pass(200);
+        owner.pass(200);
+        assertThat(owner.ended).isZero();
+        owner.hearsMajority = false;
+        owner.pass(200);
+        owner.pass(200);
+        assertThat(recorder.take()).endsWith(new Failure.NoLeader(0).toString());
     }
 
     @Test

@@ -357,7 +357,8 @@ final class NodeLauncher implements ServerLauncher {
                 settings.stream().idsLikeOptions(),
                 settings.network().keepaliveSeconds(),
                 settings.slowLog().slowerThanMicros(),
-                settings.slowLog().maxLength());
+                settings.slowLog().maxLength(),
+                settings.group().memberTimeoutMillis());
     }
 
     static InetSocketAddress resolve(HostAndPort address) {

@@ -87,6 +87,12 @@ final class Options {
                     integer(0, 24 * 60 * MINUTE_MILLIS, "milliseconds"),
                     "3600000");
 
+    static final Option<Integer> GROUP_MEMBER_TIMEOUT_MS =
+            option(
+                    "group.member_timeout_ms",
+                    integer(0, 24 * 60 * MINUTE_MILLIS, "milliseconds"),
+                    "45000");
+
     static final Option<Integer> HEARTBEAT_INTERVAL_MS =
             unused("heartbeat.interval_ms", millis(1), "1000", HEARTBEAT);
     static final Option<Integer> HEARTBEAT_TIMEOUT_MS =

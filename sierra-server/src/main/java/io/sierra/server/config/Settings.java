@@ -23,6 +23,7 @@ public record Settings(
         Cache cache,
         @Nullable Cluster cluster,
         Erase erase,
+        Group group,
         Limits limits,
         LogFormat logFormat,
         Network network,
@@ -191,6 +192,13 @@ public record Settings(
      * @param delayMillis from an order until files are written again without the events
      */
     public record Erase(int delayMillis) {}
+
+    /**
+     * Groups of subscriptions.
+     *
+     * @param memberTimeoutMillis silence after which a member loses its events; 0: never
+     */
+    public record Group(int memberTimeoutMillis) {}
 
     /**
      * Scrubbing: sealed segments are read again to find corruption.

@@ -424,6 +424,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf bytes = (ByteBuf) message;
         metrics.onInput(bytes.readableBytes());
+        session.onActive(System.nanoTime());
         if (closing) {
             bytes.release();
         } else {
@@ -501,7 +502,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
         takingIn = true;
         startNanos = System.nanoTime();
-        session.onActive(startNanos);
         try {
             do {
                 takeRequests();

@@ -31,6 +31,7 @@ import java.util.Set;
  * @param slowerThanMicros of {@code SLOWLOG}: commands that take so long or longer are kept;
  *     negative: none
  * @param slowLogLength how many of them are kept
+ * @param memberTimeoutMillis silence after which a member of a group loses its events; 0: never
  */
 public record FrontEndOptions(
         InetSocketAddress clientAddress,
@@ -52,7 +53,8 @@ public record FrontEndOptions(
         Set<String> idsLikeOptions,
         int keepaliveSeconds,
         int slowerThanMicros,
-        int slowLogLength) {
+        int slowLogLength,
+        int memberTimeoutMillis) {
 
     /** Libraries that write a whole pipeline before they read may do so with 50,000 appends. */
     private static final int OUTPUT_HIGH_BYTES = 16 << 20;
@@ -61,6 +63,7 @@ public record FrontEndOptions(
     private static final int DEFAULT_KEEPALIVE_SECONDS = 300;
     private static final int DEFAULT_SLOWER_THAN_MICROS = 100_000;
     private static final int DEFAULT_SLOW_LOG_LENGTH = 128;
+    private static final int DEFAULT_MEMBER_TIMEOUT_MILLIS = 45_000;
 
     public FrontEndOptions {
         check("event loops", eventLoops, 1, 1024);
@@ -76,6 +79,7 @@ public record FrontEndOptions(
         check("max block millis", maxBlockMillis, 1, MAX_BLOCK_MILLIS);
         check("keepalive seconds", keepaliveSeconds, 0, Short.MAX_VALUE);
         check("slow log length", slowLogLength, 0, SlowLog.MAX_LENGTH);
+        check("member timeout millis", memberTimeoutMillis, 0, Integer.MAX_VALUE);
         idsLikeOptions = Set.copyOf(idsLikeOptions);
     }
 
@@ -117,7 +121,8 @@ public record FrontEndOptions(
                 Set.of(),
                 DEFAULT_KEEPALIVE_SECONDS,
                 DEFAULT_SLOWER_THAN_MICROS,
-                DEFAULT_SLOW_LOG_LENGTH);
+                DEFAULT_SLOW_LOG_LENGTH,
+                DEFAULT_MEMBER_TIMEOUT_MILLIS);
     }
 
     /** The defaults at this address: half the cores serve sockets, as many threads read. */

@@ -88,6 +88,11 @@ public final class Session {
         activeAtNanos = nowNanos;
     }
 
+    /** Time at which the client has last sent something, of {@link System#nanoTime}. */
+    public long activeAtNanos() {
+        return activeAtNanos;
+    }
+
     public void onCommand(KnownCommand command) {
         lastCommand = command;
     }

@@ -1,15 +1,18 @@
 package io.sierra.server.groups;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +24,14 @@ import org.jspecify.annotations.Nullable;
  * @param generation of the positions: another one each time somebody sets them, and for each group
  *     that gets the name of a deleted one. Positions of an earlier generation are worth nothing
  * @param partitions by id
+ * @param lastTimeout null if no member has ever been removed for its silence
  */
-public record Group(Filter filter, long generation, List<Member> members, List<Share> partitions) {
+public record Group(
+        Filter filter,
+        long generation,
+        List<Member> members,
+        List<Share> partitions,
+        @Nullable Timeout lastTimeout) {
     /**
      * Events that a group reads.
      *
@@ -37,8 +46,43 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
      * @param name of its client; may be empty
      * @param node index of the node that the client is connected to
      * @param nodeStartMillis start of that node's process: after a restart the member is gone
+     * @param hang null if it acknowledges its events, or has none
+     * @param unreadable ids of partitions that it has lately failed to read
      */
-    public record Member(UUID id, String name, int node, long nodeStartMillis) {}
+    public record Member(
+            UUID id,
+            String name,
+            int node,
+            long nodeStartMillis,
+            @Nullable Hang hang,
+            Set<Integer> unreadable) {
+        public Member {
+            unreadable = Set.copyOf(unreadable);
+        }
+
+        /** A member with which all is well. */
+        public Member(UUID id, String name, int node, long nodeStartMillis) {
+            this(id, name, node, nodeStartMillis, /* hang= */ null, Set.of());
+        }
+
+        Member with(@Nullable Hang newHang, Set<Integer> newUnreadable) {
+            return new Member(id, name, node, nodeStartMillis, newHang, newUnreadable);
+        }
+    }
+
+    /**
+     * A long time in which a member has had events and acknowledged none.
+     *
+     * @param client its name, or its address if it has none
+     */
+    public record Hang(String client, long sinceMillis) {}
+
+    /**
+     * Removal of a member that had events and was silent.
+     *
+     * @param client its name, or its address if it has none
+     */
+    public record Timeout(String client, long atMillis) {}
 
     /**
      * A partition.
@@ -53,6 +97,15 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
         partitions = List.copyOf(partitions);
     }
 
+    /** A group in which no member has timed out. */
+    public Group(Filter filter, long generation, List<Member> members, List<Share> partitions) {
+        this(filter, generation, members, partitions, /* lastTimeout= */ null);
+    }
+
+    private Group with(List<Member> newMembers, List<Share> newPartitions) {
+        return new Group(filter, generation, newMembers, newPartitions, lastTimeout);
+    }
+
     /** A group without members. */
     static Group startingAt(long[] positions, Filter filter, long generation) {
         List<Share> partitions = new ArrayList<>(positions.length);
@@ -63,7 +116,11 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
     }
 
     boolean has(UUID member) {
-        return members.stream().anyMatch(known -> known.id().equals(member));
+        return memberOf(member) != null;
+    }
+
+    @Nullable Member memberOf(UUID id) {
+        return members.stream().filter(known -> known.id().equals(id)).findAny().orElse(null);
     }
 
     /** Whether a member with this filter may join: all of them have the same. */
@@ -91,28 +148,79 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
         return found;
     }
 
+    /**
+     * Partitions that some member cannot read. They do not count when the others are divided: a
+     * member that has taken one would hand it back.
+     */
+    private Set<Integer> troubled() {
+        Set<Integer> troubled = new HashSet<>();
+        members.forEach(member -> troubled.addAll(member.unreadable()));
+        return troubled;
+    }
+
+    /** Members at nodes where nobody has failed to read a partition. */
+    private List<UUID> readersOf(int partitionId) {
+        Set<Integer> failing =
+                members.stream()
+                        .filter(member -> member.unreadable().contains(partitionId))
+                        .map(Member::node)
+                        .collect(Collectors.toSet());
+        return members.stream()
+                .filter(member -> !failing.contains(member.node()))
+                .map(Member::id)
+                .toList();
+    }
+
+    /** Ids of the partitions that no member can read, in order. */
+    public List<Integer> unreadable() {
+        return troubled().stream().filter(id -> readersOf(id).isEmpty()).sorted().toList();
+    }
+
+    /**
+     * Partitions that a member has to hand over: its surplus, and those that only others can read.
+     */
+    Set<Integer> toHandOver(UUID member) {
+        Set<Integer> troubled = troubled();
+        Set<Integer> found = new HashSet<>();
+        int surplus = surplusOf(member);
+        for (int id : partitionsOf(member).reversed().keySet()) {
+            if (troubled.contains(id)) {
+                List<UUID> readers = readersOf(id);
+                if (!readers.isEmpty() && !readers.contains(member)) {
+                    found.add(id);
+                }
+            } else if (surplus-- > 0) {
+                found.add(id);
+            }
+        }
+        return found;
+    }
+
     /** Number of partitions that a member has to hand over until all have equally many. */
     int surplusOf(UUID member) {
-        Map<UUID, Integer> counts = counts(partitions);
+        Set<Integer> troubled = troubled();
+        Map<UUID, Integer> counts = counts(id -> !troubled.contains(id));
         Integer count = counts.get(member);
         if (count == null) {
             return 0;
         }
         List<UUID> largestFirst = new ArrayList<>(counts.keySet());
         largestFirst.sort(Comparator.comparing(counts::get, Comparator.reverseOrder()));
-        int share = partitions.size() / members.size();
-        int remainder = partitions.size() % members.size();
+        int divided = partitions.size() - troubled.size();
+        int share = divided / members.size();
+        int remainder = divided % members.size();
         int fair = share + (largestFirst.indexOf(member) < remainder ? 1 : 0);
         return Math.max(0, count - fair);
     }
 
     /** Numbers of partitions, by member in the order in which they came. */
-    private Map<UUID, Integer> counts(List<Share> shares) {
+    private Map<UUID, Integer> counts(IntPredicate isCounted) {
         Map<UUID, Integer> counts = new LinkedHashMap<>();
         members.forEach(member -> counts.put(member.id(), 0));
-        for (Share share : shares) {
-            if (share.owner() != null) {
-                counts.computeIfPresent(share.owner(), (_, count) -> count + 1);
+        for (int id = 0; id < partitions.size(); id++) {
+            UUID owner = partitions.get(id).owner();
+            if (owner != null && isCounted.test(id)) {
+                counts.computeIfPresent(owner, (_, count) -> count + 1);
             }
         }
         return counts;
@@ -126,7 +234,24 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
     Group with(Member member, Filter wanted) {
         List<Member> more = new ArrayList<>(members);
         more.add(member);
-        return new Group(wanted, generation, more, partitions).spread();
+        return new Group(wanted, generation, more, partitions, lastTimeout).spread();
+    }
+
+    /** Replaces the state of a member by a newer one. */
+    Group updated(Member member) {
+        return members.contains(member)
+                ? this
+                : with(
+                        members.stream()
+                                .map(one -> one.id().equals(member.id()) ? member : one)
+                                .toList(),
+                        partitions);
+    }
+
+    /** Removes a member that is silent, whose partitions go to the others. */
+    Group timedOut(UUID member, Timeout timeout) {
+        return new Group(filter, generation, members, partitions, timeout)
+                .without(one -> one.id().equals(member));
     }
 
     /** Removes members, whose partitions go to the others. */
@@ -135,7 +260,7 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
         if (left.size() == members.size()) {
             return this;
         }
-        return new Group(filter, generation, left, partitions).spread();
+        return with(left, partitions).spread();
     }
 
     /**
@@ -150,7 +275,7 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
                 moved.set(id, new Share(next, member));
             }
         });
-        return new Group(filter, generation, members, moved);
+        return with(members, moved);
     }
 
     /** Hands partitions of this member over to those that have the fewest. */
@@ -161,7 +286,7 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
                 free.set(id, new Share(free.get(id).next(), null));
             }
         }
-        return new Group(filter, generation, members, free).spread();
+        return with(members, free).spread();
     }
 
     /** Sets all positions, which members notice by the generation. */
@@ -170,27 +295,32 @@ public record Group(Filter filter, long generation, List<Member> members, List<S
         for (int id = 0; id < positions.length; id++) {
             set.add(new Share(positions[id], partitions.get(id).owner()));
         }
-        return new Group(filter, generation + 1, members, set);
+        return new Group(filter, generation + 1, members, set, lastTimeout);
     }
 
-    /** Gives each partition that no member has to one of those with the fewest. */
+    /** Gives each partition that no member has to one of those with the fewest that can read it. */
     private Group spread() {
-        Map<UUID, Integer> counts = counts(partitions);
+        Set<Integer> troubled = troubled();
+        Map<UUID, Integer> ofSound = counts(id -> !troubled.contains(id));
+        Map<UUID, Integer> ofTroubled = counts(troubled::contains);
         List<Share> shared = new ArrayList<>(partitions);
         for (int id = 0; id < shared.size(); id++) {
             UUID owner = shared.get(id).owner();
-            if (owner == null || !counts.containsKey(owner)) {
+            if (owner == null || !ofSound.containsKey(owner)) {
+                Map<UUID, Integer> counts = troubled.contains(id) ? ofTroubled : ofSound;
+                List<UUID> readers = troubled.contains(id) ? readersOf(id) : List.of();
                 UUID next =
-                        counts.isEmpty()
-                                ? null
-                                : Collections.min(counts.entrySet(), Map.Entry.comparingByValue())
-                                        .getKey();
+                        counts.entrySet().stream()
+                                .filter(one -> readers.isEmpty() || readers.contains(one.getKey()))
+                                .min(Map.Entry.comparingByValue())
+                                .map(Map.Entry::getKey)
+                                .orElse(null);
                 shared.set(id, new Share(shared.get(id).next(), next));
                 if (next != null) {
                     counts.merge(next, 1, Integer::sum);
                 }
             }
         }
-        return new Group(filter, generation, members, shared);
+        return with(members, shared);
     }
 }

@@ -11,7 +11,8 @@ public final class GroupException extends Exception {
         super(message, /* cause= */ null, /* enableSuppression= */ false, /* withTrace= */ false);
     }
 
-    GroupException(Failure failure) {
+    /** The refusal that this failure is. */
+    public GroupException(Failure failure) {
         this(ErrorReplies.of(failure));
     }
 }

@@ -1,15 +1,28 @@
 package io.sierra.server.groups;
 
 import io.sierra.server.groups.Group.Filter;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A subscription on this node that belongs to a group, which tells it the partitions to read. Any
  * thread may call it.
  */
 public interface GroupMember {
+    /**
+     * A wait for a client that has events to acknowledge.
+     *
+     * @param client its name, or its address if it has none
+     * @param sinceMillis its last acknowledgement, or the first event after it had none left
+     * @param sinceNanos the same, of {@link System#nanoTime}
+     * @param heardNanos its last command, of {@link System#nanoTime}; not before {@code sinceNanos}
+     */
+    record Wait(String client, long sinceMillis, long sinceNanos, long heardNanos) {}
+
     /** Random id of the subscription. */
     UUID id();
 
@@ -27,8 +40,8 @@ public interface GroupMember {
      */
     void assign(SortedMap<Integer, Long> partitions, long generation);
 
-    /** Stops to read as many partitions as others are to have, and goes on with all others. */
-    void giveUp(int count);
+    /** Stops to read the partitions that others are to have, and goes on with all others. */
+    void giveUp(Set<Integer> partitionIds);
 
     /**
      * Partitions that it has given up and whose events are acknowledged, or will hardly be, with
@@ -48,6 +61,15 @@ public interface GroupMember {
     /** Whether the positions are worth storing; asking makes them count as stored. */
     boolean takeMoved();
 
+    /** The wait for its client; null if all events are acknowledged. */
+    @Nullable Wait currentWait();
+
+    /** Ids of the partitions that it has lately failed to read. */
+    Set<Integer> unreadable();
+
     /** Ends, as the group has gone on without it and cannot take it back. */
     void exclude();
+
+    /** Ends, as the group has gone on without it after a silence of this length. */
+    void timeOut(Duration timeout);
 }

@@ -6,11 +6,15 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.Group.Timeout;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -23,7 +27,12 @@ import java.util.UUID;
  * </pre>
  *
  * {@code next} and {@code owners} have one number for each partition; an owner is the index of a
- * member, or -1. Readers pass over keys that they do not know.
+ * member, or -1. Readers pass over keys that they do not know. These are there only with trouble:
+ *
+ * <pre>
+ * of a member:  "hang": {"client": "billing-1", "since": 1797930060000}, "unreadable": [2]
+ * of the group: "timeout": {"client": "billing-2", "at": 1797930045000}
+ * </pre>
  */
 public final class GroupText {
     private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -41,11 +50,11 @@ public final class GroupText {
         List<UUID> ids = new ArrayList<>();
         for (Member member : group.members()) {
             ids.add(member.id());
-            members.addObject()
-                    .put("id", member.id().toString())
-                    .put("name", member.name())
-                    .put("node", member.node())
-                    .put("since", member.nodeStartMillis());
+            write(member, members.addObject());
+        }
+        Timeout timeout = group.lastTimeout();
+        if (timeout != null) {
+            root.putObject("timeout").put("client", timeout.client()).put("at", timeout.atMillis());
         }
         ArrayNode next = root.putArray("next");
         ArrayNode owners = root.putArray("owners");
@@ -57,6 +66,21 @@ public final class GroupText {
             return MAPPER.writeValueAsBytes(root);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(e);
+        }
+    }
+
+    private static void write(Member member, ObjectNode out) {
+        out.put("id", member.id().toString())
+                .put("name", member.name())
+                .put("node", member.node())
+                .put("since", member.nodeStartMillis());
+        Hang hang = member.hang();
+        if (hang != null) {
+            out.putObject("hang").put("client", hang.client()).put("since", hang.sinceMillis());
+        }
+        if (!member.unreadable().isEmpty()) {
+            ArrayNode unreadable = out.putArray("unreadable");
+            member.unreadable().stream().sorted().forEach(unreadable::add);
         }
     }
 
@@ -75,14 +99,7 @@ public final class GroupText {
         List<String> names = new ArrayList<>();
         root.path("names").forEach(name -> names.add(name.asText()));
         List<Member> members = new ArrayList<>();
-        for (JsonNode member : root.path("members")) {
-            members.add(
-                    new Member(
-                            UUID.fromString(member.path("id").asText()),
-                            member.path("name").asText(),
-                            member.path("node").asInt(),
-                            member.path("since").asLong()));
-        }
+        root.path("members").forEach(member -> members.add(memberOf(member)));
         List<Share> partitions = new ArrayList<>();
         for (int id = 0; id < next.size(); id++) {
             int owner = owners.get(id).asInt();
@@ -90,6 +107,29 @@ public final class GroupText {
                     new Share(next.get(id).asLong(), owner < 0 ? null : members.get(owner).id()));
         }
         Filter filter = new Filter(names, root.path("prefix").asText());
-        return new Group(filter, root.path("generation").asLong(), members, partitions);
+        JsonNode timeout = root.path("timeout");
+        return new Group(
+                filter,
+                root.path("generation").asLong(),
+                members,
+                partitions,
+                timeout.isObject()
+                        ? new Timeout(timeout.path("client").asText(), timeout.path("at").asLong())
+                        : null);
+    }
+
+    private static Member memberOf(JsonNode member) {
+        JsonNode hang = member.path("hang");
+        Set<Integer> unreadable = new HashSet<>();
+        member.path("unreadable").forEach(id -> unreadable.add(id.asInt()));
+        return new Member(
+                UUID.fromString(member.path("id").asText()),
+                member.path("name").asText(),
+                member.path("node").asInt(),
+                member.path("since").asLong(),
+                hang.isObject()
+                        ? new Hang(hang.path("client").asText(), hang.path("since").asLong())
+                        : null,
+                unreadable);
     }
 }

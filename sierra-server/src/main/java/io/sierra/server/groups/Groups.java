@@ -2,6 +2,7 @@ package io.sierra.server.groups;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
@@ -9,6 +10,7 @@ import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,20 +38,36 @@ public final class Groups implements AutoCloseable {
     /** Names of the events with the states of groups. */
     public static final List<byte[]> STATE_NAMES = GroupStream.NAMES;
 
+    /**
+     * Default of the silence after which a member loses the events that it has not acknowledged.
+     */
+    public static final Duration DEFAULT_MEMBER_TIMEOUT = Duration.ofSeconds(45);
+
     /** Most groups that are told of. */
     private static final int MAX_LISTED = 1000;
 
     private final Node node;
     private final Presence presence;
+    private final Duration memberTimeout;
 
     /** Groups with members on this node, by name. */
     private final Map<String, LocalGroup> joined = new HashMap<>();
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
-    /** The groups of a node's store. */
+    /** The groups of a node's store, with the default timeout. */
     public Groups(Node node) {
+        this(node, DEFAULT_MEMBER_TIMEOUT);
+    }
+
+    /**
+     * The groups of a node's store.
+     *
+     * @param memberTimeout silence after which a member loses its events; zero: never
+     */
+    public Groups(Node node, Duration memberTimeout) {
         this.node = node;
+        this.memberTimeout = memberTimeout;
         this.presence = new Presence(node);
     }
 
@@ -67,7 +86,7 @@ public final class Groups implements AutoCloseable {
     /** Positions at which a group without any begins. */
     public interface Start {
         /** One for each partition. */
-        long[] positions() throws IOException;
+        long[] positions() throws GroupException, IOException;
     }
 
     /**
@@ -111,7 +130,10 @@ public final class Groups implements AutoCloseable {
                         name,
                         _ -> {
                             LocalGroup begun =
-                                    new LocalGroup(new GroupStream(node, streamOf(name)), presence);
+                                    new LocalGroup(
+                                            new GroupStream(node, streamOf(name)),
+                                            presence,
+                                            memberTimeout);
                             threads.execute(() -> attend(name, begun));
                             return begun;
                         });
@@ -173,23 +195,24 @@ public final class Groups implements AutoCloseable {
         return stream;
     }
 
-    /** All groups, by name. */
+    /** All groups, by name, but those whose states are in a partition that is out of service. */
     public List<Status> list() throws IOException {
         EventReader reader = node.reader();
         long[] ends = reader.watermarks(node.partitioning());
-        return list(reader, ends, ends);
+        return list(reader, ends, _ -> true);
     }
 
     /** The groups whose states are on this node, by name. Asks no other node. */
     public List<Status> listNearby() throws IOException {
         EventReader reader = node.reader().nearby();
         long[] ends = reader.watermarks(node.partitioning());
-        long[] nearby = ends.clone();
-        Arrays.setAll(nearby, id -> reader.isNear(id) ? ends[id] : 0);
-        return list(reader, ends, nearby);
+        return list(reader, ends, reader::isNear);
     }
 
-    private List<Status> list(EventReader reader, long[] ends, long[] listed) throws IOException {
+    private List<Status> list(EventReader reader, long[] ends, IntPredicate isListed)
+            throws IOException {
+        long[] listed = new long[ends.length];
+        Arrays.setAll(listed, id -> isListed.test(id) && !isOutOfService(id) ? ends[id] : 0);
         StreamPage page =
                 reader.listStreams(new StreamRange(STREAM_PREFIX, new byte[0]), MAX_LISTED, listed);
         List<Status> found = new ArrayList<>();
@@ -203,6 +226,10 @@ public final class Groups implements AutoCloseable {
             }
         }
         return found;
+    }
+
+    private boolean isOutOfService(int partitionId) {
+        return node.failureOf(partitionId) instanceof Failure.PartitionFailed;
     }
 
     /** Waits until the store has the positions of the members on this node, which have left. */

@@ -1,7 +1,10 @@
 package io.sierra.server.groups;
 
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.Group.Timeout;
+import io.sierra.server.groups.GroupMember.Wait;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -41,6 +44,7 @@ final class LocalGroup {
 
     private final GroupStream stream;
     private final Presence presence;
+    private final MemberTimeout timeout;
 
     /** Permits for looks before their time. */
     private final Semaphore wanted = new Semaphore(0);
@@ -56,13 +60,17 @@ final class LocalGroup {
     /** Members whose positions have to be stored. */
     private final Set<GroupMember> moved = new HashSet<>();
 
+    /** Members that the last change has removed for their silence, with their clients. */
+    private final Map<GroupMember, String> timedOut = new HashMap<>();
+
     /** Members on nodes that are not heard, and since when. */
     private final Map<UUID, Long> silentSince = new HashMap<>();
 
     private long savedAt = System.nanoTime();
     private boolean hasSaid;
 
-    LocalGroup(GroupStream stream, Presence presence) {
+    LocalGroup(GroupStream stream, Presence presence, Duration memberTimeout) {
+        this.timeout = new MemberTimeout(memberTimeout, System.nanoTime());
         this.stream = stream;
         this.presence = presence;
     }
@@ -132,6 +140,7 @@ final class LocalGroup {
         if (members.isEmpty() && ended.isEmpty()) {
             return;
         }
+        timeout.onLook(System.nanoTime());
         noteMoved();
         if (tryChange(group -> changed(group, ended))) {
             ended.forEach(member -> leaving.remove(member.id()));
@@ -151,6 +160,7 @@ final class LocalGroup {
     private Group changed(Group group, List<GroupMember> ended) {
         long generation = group.generation();
         Group next = group;
+        timedOut.clear();
         for (GroupMember member : ended) {
             next = next.moved(member.id(), member.positions(generation));
         }
@@ -165,15 +175,44 @@ final class LocalGroup {
             }
             Map<Integer, Long> givenUp = member.givenUp(generation);
             next = givenUp.isEmpty() ? next : next.handedOver(member.id(), givenUp);
+            next = withTroubleOf(member, next);
         }
         return next;
+    }
+
+    /**
+     * Notes that a member hangs or cannot read, or removes one that is silent. The last member
+     * stays, as nobody else could do its work; two nodes cannot both take theirs for not the last,
+     * since only one of their changes is stored.
+     */
+    private Group withTroubleOf(GroupMember member, Group group) {
+        Member known = group.memberOf(member.id());
+        if (known == null) {
+            return group;
+        }
+        Wait wait = member.currentWait();
+        if (wait != null && timeout.isOver(wait) && group.members().size() > 1) {
+            timedOut.put(member, wait.client());
+            return group.moved(member.id(), member.positions(group.generation()))
+                    .timedOut(member.id(), new Timeout(wait.client(), System.currentTimeMillis()));
+        }
+        return group.updated(known.with(timeout.hangOf(wait), member.unreadable()));
     }
 
     private void tellMembers(@Nullable Group group) {
         for (GroupMember member : List.copyOf(members.values())) {
             if (group != null && group.has(member.id())) {
                 member.assign(group.partitionsOf(member.id()), group.generation());
-                member.giveUp(group.surplusOf(member.id()));
+                member.giveUp(group.toHandOver(member.id()));
+            } else if (group != null && timedOut.containsKey(member)) {
+                LOG.warn(
+                        "{}: the member {} has acknowledged nothing and sent no command for {} ms;"
+                                + " its events go to the others",
+                        stream.streamId(),
+                        timedOut.get(member),
+                        timeout.length().toMillis());
+                members.remove(member.id());
+                member.timeOut(timeout.length());
             } else {
                 members.remove(member.id());
                 member.exclude();

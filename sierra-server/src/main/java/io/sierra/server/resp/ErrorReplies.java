@@ -27,6 +27,7 @@ import io.sierra.protocol.reply.Failure.TransactionTooLarge;
 import io.sierra.protocol.reply.Failure.WriteDelayed;
 import io.sierra.protocol.reply.Failure.WriteFailed;
 import io.sierra.protocol.reply.Failure.WrongExpectedVersion;
+import java.time.Duration;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -201,6 +202,15 @@ public final class ErrorReplies {
         return (REPEATED_AS_A_WHOLE.contains(code) ? ErrorCode.READERR.name() : code)
                 + (' ' + reason)
                 + "; the events of this transaction are stored";
+    }
+
+    /** Text for a member of a group that has lost its events after a silence of this length. */
+    public static String ofMemberTimeout(String group, Duration timeout) {
+        return text(
+                ErrorCode.TIMEOUT,
+                ("this member of the group '" + group + "' had events to acknowledge and sent no")
+                        + (" command for " + timeout.toMillis() + " ms (group.member_timeout_ms),")
+                        + " so others get them: subscribe again, and send PING during long work");
     }
 
     /** Text for a command that the engine has looked at without writing anything. */

@@ -191,6 +191,7 @@ final class NodeLauncherTest {
         environment.put("SIERRA_LIMITS_MEMORY_BYTES", "21MB");
         environment.put("SIERRA_LIMITS_PAGE_BYTES", "20KB");
         environment.put("SIERRA_LIMITS_MAX_BLOCK_MS", "23");
+        environment.put("SIERRA_GROUP_MEMBER_TIMEOUT_MS", "47");
         environment.put("SIERRA_STREAM_IDS_LIKE_OPTIONS", "PAYLOADS,FORM");
         environment.put("SIERRA_NETWORK_KEEPALIVE_SECONDS", "24");
         environment.put("SIERRA_SLOWLOG_SLOWER_THAN_US", "-1");
@@ -225,6 +226,7 @@ final class NodeLauncherTest {
         assertThat(frontEnd.memoryBytes()).isEqualTo(21 << 20);
         assertThat(frontEnd.pageBytes()).isEqualTo(20 << 10);
         assertThat(frontEnd.maxBlockMillis()).isEqualTo(23);
+        assertThat(frontEnd.memberTimeoutMillis()).isEqualTo(47);
         assertThat(frontEnd.idsLikeOptions()).containsExactlyInAnyOrder("PAYLOADS", "FORM");
         assertThat(frontEnd.keepaliveSeconds()).isEqualTo(24);
         assertThat(frontEnd.slowerThanMicros()).isEqualTo(-1);

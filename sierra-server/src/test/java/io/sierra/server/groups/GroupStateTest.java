@@ -1,16 +1,19 @@
 package io.sierra.server.groups;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Member;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.SortedMap;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,12 +30,10 @@ final class GroupStateTest {
     /** Lets members hand over what they have too much of, as their nodes do, until all is well. */
     private static Group settled(Group group) {
         for (Member member : group.members()) {
-            int surplus = group.surplusOf(member.id());
-            if (surplus > 0) {
-                SortedMap<Integer, Long> own = group.partitionsOf(member.id());
+            for (int id : group.toHandOver(member.id())) {
                 return settled(
                         group.handedOver(
-                                member.id(), Map.of(own.lastKey(), own.get(own.lastKey()))));
+                                member.id(), Map.of(id, group.partitions().get(id).next())));
             }
         }
         return group;
@@ -67,6 +68,60 @@ final class GroupStateTest {
             }
             assertThat(GroupText.read(GroupText.write(group))).isEqualTo(group);
         }
+    }
+
+    /** The hand-overs come to an end, too: {@link #settled} would not return otherwise. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4, 5})
+    void unreadablePartitions_goToNodesThatCanReadThem_andTheRestIsDividedEqually(long seed)
+            throws IOException {
+        Random random = new Random(seed);
+        int count = 32;
+        Group group = Group.startingAt(new long[count], FILTER, 0);
+        for (int i = 0; i < 5; i++) {
+            group = group.with(new Member(UUID.randomUUID(), "w" + i, i % 3, 0), FILTER);
+        }
+        for (int change = 0; change < 200; change++) {
+            Set<Integer> failed =
+                    random.ints(random.nextInt(40), 0, count).boxed().collect(toSet());
+            Member changed = group.members().get(random.nextInt(5));
+            group = settled(group.updated(changed.with(/* newHang= */ null, failed)));
+
+            Map<UUID, Integer> sound = new HashMap<>();
+            for (int id = 0; id < count; id++) {
+                int partition = id;
+                Set<Integer> failing =
+                        group.members().stream()
+                                .filter(one -> one.unreadable().contains(partition))
+                                .map(Member::node)
+                                .collect(toSet());
+                UUID owner = requireNonNull(group.partitions().get(id).owner());
+                assertThat(failing.contains(requireNonNull(group.memberOf(owner)).node()))
+                        .isEqualTo(failing.size() == 3)
+                        .isEqualTo(group.unreadable().contains(id));
+                sound.merge(owner, failing.isEmpty() ? 1 : 0, Integer::sum);
+            }
+            IntSummaryStatistics counts =
+                    group.members().stream()
+                            .mapToInt(one -> sound.getOrDefault(one.id(), 0))
+                            .summaryStatistics();
+            assertThat(counts.getMax() - counts.getMin()).isLessThanOrEqualTo(1);
+            assertThat(GroupText.read(GroupText.write(group))).isEqualTo(group);
+        }
+    }
+
+    @Test
+    void hangsAndTimeouts_areStored() throws IOException {
+        Member gone = member("gone");
+        Group group =
+                Group.startingAt(new long[2], FILTER, 0)
+                        .with(gone, FILTER)
+                        .with(member("").with(new Group.Hang("客户", 7), Set.of()), FILTER)
+                        .timedOut(gone.id(), new Group.Timeout("größe", 8))
+                        .setTo(new long[2]);
+
+        assertThat(group.lastTimeout()).isEqualTo(new Group.Timeout("größe", 8));
+        assertThat(GroupText.read(GroupText.write(group))).isEqualTo(group);
     }
 
     @Test

@@ -16,9 +16,11 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Changes of a group by one of its nodes, while the store or other nodes get in its way. */
@@ -71,7 +75,7 @@ final class LocalGroupTest {
                                         throw Objects.requireNonNull(e.getCause());
                                     }
                                 });
-        group = new LocalGroup(stream(), new Presence(node));
+        group = new LocalGroup(stream(), new Presence(node), Duration.ofNanos(1));
     }
 
     /** Reader for which all partitions are on other nodes, which answer. */
@@ -130,6 +134,8 @@ final class LocalGroupTest {
         long generation = -1;
         boolean isExcluded;
         boolean hasMoved;
+        boolean isTimedOut;
+        @Nullable Wait wait;
 
         TestMember(Filter filter) {
             this.filter = filter;
@@ -157,7 +163,7 @@ final class LocalGroupTest {
         }
 
         @Override
-        public void giveUp(int count) {}
+        public void giveUp(Set<Integer> partitionIds) {}
 
         @Override
         public Map<Integer, Long> givenUp(long ofGeneration) {
@@ -178,6 +184,71 @@ final class LocalGroupTest {
         public void exclude() {
             isExcluded = true;
         }
+
+        @Override
+        public @Nullable Wait currentWait() {
+            return wait;
+        }
+
+        @Override
+        public Set<Integer> unreadable() {
+            return Set.of();
+        }
+
+        @Override
+        public void timeOut(Duration timeout) {
+            isTimedOut = true;
+        }
+
+        /** Has events from now on, and says nothing any more. */
+        void hang() {
+            long before = System.nanoTime() - 1;
+            wait = new Wait("größe", /* sinceMillis= */ 7, before, before);
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+    void silentMembers_timeOut_butTheLast() throws Exception {
+        TestMember first = new TestMember(ALL);
+        TestMember second = new TestMember(ALL);
+        join(first);
+        join(second);
+        group.look();
+        first.partitions.replaceAll((_, _) -> 7L);
+        first.hang();
+        second.hang();
+
+        while (!first.isTimedOut) { // no silence counts after a standstill of this machine
+            group.look();
+        }
+        group.look();
+
+        assertThat(second.isTimedOut).isFalse();
+        assertThat(second.partitions.values())
+                .hasSize(store.partitioning().partitionCount())
+                .containsOnly(7L);
+        assertThat(state().members())
+                .extracting(Group.Member::hang)
+                .containsExactly(new Group.Hang("größe", 7));
+    }
+
+    @Test
+    void silentMember_keepsItsEvents_whileItsRemovalCannotBeStored() throws Exception {
+        TestMember member = new TestMember(ALL);
+        join(member);
+        join(new TestMember(ALL));
+        member.hang();
+        failure = new Failure.MailboxFull(0);
+        group.look();
+        assertThat(member.isTimedOut).isFalse();
+
+        member.wait = null;
+        failure = null;
+        group.look();
+
+        assertThat(member.isTimedOut).isFalse();
+        assertThat(state().members()).hasSize(2);
     }
 
     @Test

@@ -74,9 +74,13 @@ public final class TestServer implements Served {
 
         public long memoryBytes = 256L << 20;
 
+        /** Silence after which a member of a group loses its events. */
+        public int memberTimeoutMillis = 45_000;
+
         public AccessOptions access = AccessOptions.OPEN;
 
         public FrontEndOptions toOptions() {
+            FrontEndOptions defaults = FrontEndOptions.defaultsAt(address);
             return new FrontEndOptions(
                     address,
                     eventLoops,
@@ -93,7 +97,12 @@ public final class TestServer implements Served {
                     readerQueueLength,
                     pageBytes,
                     maxBlockMillis,
-                    "test-peer");
+                    "test-peer",
+                    defaults.idsLikeOptions(),
+                    defaults.keepaliveSeconds(),
+                    defaults.slowerThanMicros(),
+                    defaults.slowLogLength(),
+                    memberTimeoutMillis);
         }
     }
 }

@@ -174,12 +174,17 @@ public final class ClientSubscription implements Subscriber {
 
     @Override
     public void onFailure(Failure failure) {
+        onError(ErrorReplies.of(failure));
+    }
+
+    /** Takes the text of the error with which it has ended; only {@link #flush} follows. */
+    void onError(String text) {
         last = true;
         try {
             RespWriter out = writer();
             // The encoding may have failed in the middle of a push.
             Objects.requireNonNull(piece).cut(completeBytes);
-            writeError(ErrorReplies.of(failure), out);
+            writeError(text, out);
         } catch (RuntimeException | Error e) {
             // The client cannot be told the end of the subscription, so the connection ends.
             connection().closeSoon(e);

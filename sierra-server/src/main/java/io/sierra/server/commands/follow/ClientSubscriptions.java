@@ -81,7 +81,8 @@ public final class ClientSubscriptions {
 
     /** Joins a group. The client is answered when the store has the new member. */
     private void join(String group, SubscribePartitions command) {
-        requirePossible(command);
+        int partitions = client.node().partitioning().partitionCount();
+        requirePossible(client.node().subscriptions().problemWithCount(partitions));
         requireRights(group, command.options());
         ClientSubscription subscription =
                 new ClientSubscription(client, PushFormat.of(command.options()));
@@ -125,18 +126,17 @@ public final class ClientSubscriptions {
         }
     }
 
-    private void requirePossible(Subscribe command) {
+    private void requirePossible(@Nullable Failure problem) {
         if (client.session().version() != RespVersion.RESP3) {
             throw new RefusedException(NO_PUSHES);
         }
-        Failure problem = client.node().subscriptions().problemWith(command);
         if (problem != null) {
             throw new RefusedException(problem);
         }
     }
 
     private void subscribe(Subscribe command) {
-        requirePossible(command);
+        requirePossible(client.node().subscriptions().problemWith(command));
         PushFormat format = PushFormat.of(command.options());
         ClientSubscription opened = open(command, EventMatcher.of(command.options()), format);
         confirm(opened.id(), command.options().pushKind() == null);

@@ -15,19 +15,23 @@ import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.Access;
 import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.GroupMember;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.read.EventView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -64,6 +68,10 @@ final class GroupFeed implements Feed, GroupMember {
     private final UUID id = UUID.randomUUID();
     private final String groupName;
     private final String clientName;
+
+    /** Name by which an operator finds the client: its own, or else its address. */
+    private final String client;
+
     private final Groups groups;
     private final Subscriptions subscriptions;
     private final SubscribePartitions command;
@@ -85,6 +93,17 @@ final class GroupFeed implements Feed, GroupMember {
 
     /** All partitions that it ever had, by id. */
     private final Map<Integer, Partition> partitions = new HashMap<>();
+
+    /** Used by the thread of the group alone. */
+    private final UnreadablePartitions unreadable;
+
+    /** Beginning of the wait for {@link #unacknowledged}, which each step of the client renews. */
+    private long waitNanos;
+
+    private long waitMillis;
+
+    /** Last EACK, which any connection may send. */
+    private long acknowledgedNanos = System.nanoTime();
 
     private @Nullable Stint stint;
     private long nextCursor;
@@ -109,6 +128,11 @@ final class GroupFeed implements Feed, GroupMember {
         this.command = command;
         this.filter = filterOf(command.options());
         this.subscriber = subscriber;
+        this.unreadable = new UnreadablePartitions(groupName, System.nanoTime());
+        this.client =
+                clientName.isEmpty()
+                        ? ClientConnection.textOf(subscriber.connection().remoteAddress())
+                        : clientName;
     }
 
     private static Filter filterOf(SubscriptionOptions options) {
@@ -144,7 +168,7 @@ final class GroupFeed implements Feed, GroupMember {
 
     /** Joins the group, which tells it its partitions after {@link #start}. May block. */
     void join() throws GroupException, IOException {
-        groups.join(groupName, this, () -> subscriptions.startsOf(command));
+        groups.join(groupName, this, this::firstPositions);
         boolean isLate;
         synchronized (this) {
             isLate = hasEnded;
@@ -152,6 +176,17 @@ final class GroupFeed implements Feed, GroupMember {
         if (isLate) { // the client has gone meanwhile
             groups.leave(groupName, this);
         }
+    }
+
+    /** Positions of a new group. Where a partition ends is not known while it cannot be read. */
+    private long[] firstPositions() throws GroupException, IOException {
+        for (int partitionId : subscriptions.latestOf(command).toArray()) {
+            Failure problem = subscriptions.problemOf(partitionId);
+            if (problem != null && !(problem instanceof Failure.NoLeader)) {
+                throw new GroupException(problem);
+            }
+        }
+        return subscriptions.startsOf(command);
     }
 
     // ---- Calls of the client
@@ -178,6 +213,10 @@ final class GroupFeed implements Feed, GroupMember {
 
     @Override
     public synchronized void acknowledge(long cursor) {
+        acknowledgedNanos = System.nanoTime();
+        if (nextCursor - unacknowledged.size() <= cursor) {
+            beginWait();
+        }
         while (!unacknowledged.isEmpty() && nextCursor - unacknowledged.size() <= cursor) {
             long event = unacknowledged.pollLong();
             Partition partition = partitions.get((int) (event >>> SEQUENCE_BITS));
@@ -191,6 +230,11 @@ final class GroupFeed implements Feed, GroupMember {
         if (stint != null) {
             stint.subscription().acknowledge(cursor);
         }
+    }
+
+    private void beginWait() {
+        waitNanos = System.nanoTime();
+        waitMillis = System.currentTimeMillis();
     }
 
     @Override
@@ -276,10 +320,10 @@ final class GroupFeed implements Feed, GroupMember {
     }
 
     @Override
-    public void giveUp(int count) {
+    public void giveUp(Set<Integer> partitionIds) {
         synchronized (pushes) {
             synchronized (this) {
-                if (!hasEnded && leave(count)) {
+                if (!hasEnded && leave(partitionIds)) {
                     readAnew();
                 }
             }
@@ -287,24 +331,81 @@ final class GroupFeed implements Feed, GroupMember {
     }
 
     /**
-     * Leaves so many partitions to others, or takes some back; returns whether that is a change.
+     * Leaves these partitions to others, and takes others back; returns whether that is a change.
      */
-    private boolean leave(int count) {
-        int before = leaving.size();
+    private boolean leave(Set<Integer> partitionIds) {
+        boolean hasChanged = false;
+        for (Partition partition : List.copyOf(leaving.keySet())) {
+            if (!partitionIds.contains(partition.id)) { // those who were to have it have gone
+                leaving.remove(partition);
+                reading.put(partition.id, partition);
+                hasChanged = true;
+            }
+        }
         long deadline = System.nanoTime() + PATIENCE_NANOS;
-        while (leaving.size() < count && !reading.isEmpty()) {
-            leaving.put(reading.pollLastEntry().getValue(), deadline);
+        for (int partitionId : partitionIds) {
+            Partition partition = reading.remove(partitionId);
+            if (partition != null) {
+                leaving.put(partition, deadline);
+                hasChanged = true;
+            }
         }
-        while (leaving.size() > count) { // those who were to have them have gone
-            Partition partition = leaving.keySet().iterator().next();
-            leaving.remove(partition);
-            reading.put(partition.id, partition);
+        return hasChanged;
+    }
+
+    @Override
+    public synchronized @Nullable Wait currentWait() {
+        if (unacknowledged.isEmpty()) {
+            return null;
         }
-        return leaving.size() != before;
+        long commandNanos = subscriber.connection().session().activeAtNanos();
+        long heardNanos = later(waitNanos, later(acknowledgedNanos, commandNanos));
+        return new Wait(client, waitMillis, waitNanos, heardNanos);
+    }
+
+    private static long later(long oneNanos, long otherNanos) {
+        return oneNanos - otherNanos > 0 ? oneNanos : otherNanos;
+    }
+
+    @Override
+    public Set<Integer> unreadable() {
+        long now = System.nanoTime();
+        if (unreadable.isDue(now)) {
+            Set<Integer> own;
+            Stint current;
+            synchronized (this) {
+                own = Set.copyOf(reading.keySet());
+                current = stint;
+            }
+            unreadable.look(own, partitionId -> problemOf(partitionId, current), now);
+        }
+        return unreadable.ids();
+    }
+
+    private @Nullable String problemOf(int partitionId, @Nullable Stint current) {
+        Failure failure = subscriptions.problemOf(partitionId);
+        if (failure != null) {
+            return ErrorReplies.of(failure);
+        }
+        return current == null ? null : current.subscription().readProblemOf(partitionId);
     }
 
     @Override
     public void exclude() {
+        endWith(
+                ErrorReplies.of(
+                        new Failure.InvalidArgument(
+                                "the group '%s' was deleted, or has other NAMES or STREAMPREFIX"
+                                                .formatted(groupName)
+                                        + " since this node was cut off: subscribe again")));
+    }
+
+    @Override
+    public void timeOut(Duration timeout) {
+        endWith(ErrorReplies.ofMemberTimeout(groupName, timeout));
+    }
+
+    private void endWith(String error) {
         synchronized (pushes) {
             boolean isOpen;
             synchronized (this) {
@@ -312,11 +413,7 @@ final class GroupFeed implements Feed, GroupMember {
                 endStint();
             }
             if (isOpen) {
-                subscriber.onFailure(
-                        new Failure.InvalidArgument(
-                                "the group '%s' was deleted, or has other NAMES or STREAMPREFIX"
-                                                .formatted(groupName)
-                                        + " since this node was cut off: subscribe again"));
+                subscriber.onError(error);
                 subscriber.flush();
             }
         }
@@ -465,6 +562,12 @@ final class GroupFeed implements Feed, GroupMember {
             return subscriber.isReady();
         }
 
+        /** Spares the group: the member that got the partition next would end, too. */
+        @Override
+        public boolean outlivesFailedPartitions() {
+            return true;
+        }
+
         @Override
         public boolean onEvent(long cursor, EventView event) {
             synchronized (pushes) {
@@ -480,6 +583,9 @@ final class GroupFeed implements Feed, GroupMember {
                     return false;
                 }
                 long sequence = event.partitionSequence();
+                if (unacknowledged.isEmpty()) {
+                    beginWait();
+                }
                 unacknowledged.addLong(((long) partition.id << SEQUENCE_BITS) | sequence);
                 partition.open++;
                 partition.next = sequence + 1;

@@ -3,7 +3,9 @@ package io.sierra.server.commands.follow;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.resp.ReadFailures;
@@ -21,6 +23,11 @@ final class GroupReplies {
     private static final ReplyKey NAME = ReplyKey.of("name");
     private static final ReplyKey NODE = ReplyKey.of("node");
     private static final ReplyKey PARTITIONS = ReplyKey.of("partitions");
+    private static final ReplyKey UNREADABLE = ReplyKey.of("unreadable");
+    private static final ReplyKey HANG = ReplyKey.of("hang");
+    private static final ReplyKey LAST_TIMEOUT = ReplyKey.of("last_timeout");
+    private static final ReplyKey CLIENT = ReplyKey.of("client");
+    private static final ReplyKey TIME = ReplyKey.of("time");
 
     private GroupReplies() {}
 
@@ -51,8 +58,11 @@ final class GroupReplies {
         }
     }
 
+    /** Writes a group. Fields about trouble are there only if there is some. */
     private static void write(Groups.Status status, RespWriter out) {
-        out.mapHeader(3);
+        List<Integer> unreadable = status.group().unreadable();
+        Timeout timeout = status.group().lastTimeout();
+        out.mapHeader(3 + (unreadable.isEmpty() ? 0 : 1) + (timeout == null ? 0 : 1));
         out.key(GROUP);
         out.bulk(status.name());
         out.key(LAG);
@@ -60,13 +70,39 @@ final class GroupReplies {
         out.key(MEMBERS);
         out.arrayHeader(status.group().members().size());
         for (Member member : status.group().members()) {
-            out.mapHeader(3);
-            out.key(NAME);
-            out.bulk(member.name());
-            out.key(NODE);
-            out.integer(member.node());
-            out.key(PARTITIONS);
-            out.integer(status.countOf(member));
+            write(member, status.countOf(member), out);
         }
+        if (!unreadable.isEmpty()) {
+            out.key(UNREADABLE);
+            out.arrayHeader(unreadable.size());
+            unreadable.forEach(out::integer);
+        }
+        if (timeout != null) {
+            out.key(LAST_TIMEOUT);
+            write(timeout.client(), timeout.atMillis(), out);
+        }
+    }
+
+    private static void write(Member member, int partitions, RespWriter out) {
+        Hang hang = member.hang();
+        out.mapHeader(hang == null ? 3 : 4);
+        out.key(NAME);
+        out.bulk(member.name());
+        out.key(NODE);
+        out.integer(member.node());
+        out.key(PARTITIONS);
+        out.integer(partitions);
+        if (hang != null) {
+            out.key(HANG);
+            write(hang.client(), hang.sinceMillis(), out);
+        }
+    }
+
+    private static void write(String client, long millis, RespWriter out) {
+        out.mapHeader(2);
+        out.key(CLIENT);
+        out.bulk(client);
+        out.key(TIME);
+        out.integer(millis);
     }
 }

@@ -1,0 +1,161 @@
+package io.sierra.server.contract;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A group goes on while one of its partitions cannot be read. */
+@Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
+class GroupDamageTest {
+    private static final String ROTTEN = "this will rot";
+    private static final int STREAMS = 100;
+
+    private @TempDir Path directory;
+
+    /** Partitions of the streams with events of the group. */
+    private final Map<String, Long> partitions = new HashMap<>();
+
+    private long damaged;
+
+    /**
+     * Appends the event that will be damaged, and then one to each of many streams.
+     *
+     * @param moreKibibytes after them, which seal the segment if they are many
+     */
+    private void fill(RespClient client, int moreKibibytes) throws IOException {
+        client.call("HELLO", "3");
+        damaged = append(client, "rotten", "E", ROTTEN);
+        partitions.put("rotten", damaged);
+        for (int i = 0; i < STREAMS; i++) {
+            partitions.put("s-" + i, append(client, "s-" + i, "E", ""));
+        }
+        for (int i = 0; i < moreKibibytes; i += 50) {
+            append(client, "rotten", "Other", "x".repeat(50 << 10));
+        }
+    }
+
+    private static long append(RespClient client, String stream, String name, String payload)
+            throws IOException {
+        return Reply.parse(client.call("EAPPEND", stream, name, "PAYLOAD", payload))
+                .get("partition_id")
+                .number();
+    }
+
+    private static void rot(Path data) throws IOException {
+        try (Stream<Path> files = Files.walk(data)) {
+            for (Path file : files.filter(one -> one.endsWith("data.evts")).toList()) {
+                String bytes = Files.readString(file, ISO_8859_1);
+                if (bytes.contains(ROTTEN)) {
+                    Files.writeString(file, bytes.replace(ROTTEN, "this has rot!"), ISO_8859_1);
+                }
+            }
+        }
+    }
+
+    /** A start finds damage in the open segment; that in a sealed one is met by the read. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 300})
+    void members_goOnWithTheOtherPartitions(int moreKibibytes) throws Exception {
+        try (RealServer server = RealServer.withSmallSegmentsIn(directory);
+                RespClient client = server.connect()) {
+            fill(client, moreKibibytes);
+        }
+        rot(directory);
+        Set<String> readable = new HashSet<>(partitions.keySet());
+        readable.removeIf(stream -> Long.valueOf(damaged).equals(partitions.get(stream)));
+
+        try (RealServer server = RealServer.withSmallSegmentsIn(directory);
+                RespClient client = server.connect();
+                GroupWorker first = new GroupWorker(server.connect(), "first");
+                GroupWorker second = new GroupWorker(server.connect(), "second")) {
+            while (!workOf(first, second).equals(readable)
+                    || !GroupWorker.groupAt(client).map().containsKey("unreadable")) {}
+
+            assertThat(GroupWorker.groupAt(client).get("unreadable").elements())
+                    .extracting(Reply::number)
+                    .containsExactly(damaged);
+        }
+    }
+
+    @Test
+    void newGroup_doesNotBeginAtAnEndThatIsNotKnown() throws Exception {
+        try (RealServer server = RealServer.withSmallSegmentsIn(directory);
+                RespClient client = server.connect()) {
+            fill(client, 0);
+        }
+        rot(directory);
+
+        try (RealServer server = RealServer.withSmallSegmentsIn(directory);
+                RespClient client = server.connect()) {
+            client.call("HELLO", "3");
+            String[] join = "EPSUB * FROM LATEST WITH GROUP g NAMES 1 E".split(" ");
+            assertThat(client.call(join)).startsWith("-CLUSTERDOWN partition " + damaged);
+            try (GroupWorker _ = new GroupWorker(server.connect(), "from-0")) {
+                assertThat(client.call(join)).startsWith("+");
+            }
+        }
+    }
+
+    @Test
+    void partition_goesToAMemberAtANodeThatCanReadIt() throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
+            cluster.startAll();
+            try (RespClient client = cluster.connect(1)) {
+                fill(client, 1500);
+            }
+            cluster.stop(1);
+            rot(cluster.data(1));
+            cluster.startAll();
+
+            try (RespClient client = cluster.connect(2);
+                    GroupWorker first = new GroupWorker(cluster.connect(1), "first")) {
+                while (!isUnreadable(client)) {
+                    workOf(first);
+                }
+                try (GroupWorker second = new GroupWorker(cluster.connect(0), "second")) {
+                    while (!workOf(first, second).equals(partitions.keySet())) {}
+
+                    assertThat(second.streams).contains("rotten");
+                    assertThat(isUnreadable(client)).isFalse();
+                }
+            }
+        }
+    }
+
+    private static boolean isUnreadable(RespClient client) throws IOException {
+        client.call("HELLO", "3");
+        List<Reply> groups = Reply.parse(client.call("ESUBS", "GROUPS")).elements();
+        return groups.stream().anyMatch(group -> group.map().containsKey("unreadable"));
+    }
+
+    /** Lets workers acknowledge what has come; returns the streams of all their events so far. */
+    private static Set<String> workOf(GroupWorker... workers) throws Exception {
+        Set<String> streams = new HashSet<>();
+        for (GroupWorker worker : workers) {
+            worker.ping();
+            assertThat(worker.errors).isEmpty();
+            worker.acknowledge();
+            streams.addAll(worker.streams);
+        }
+        return streams;
+    }
+}

@@ -1,0 +1,147 @@
+package io.sierra.server.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.ServedTest;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Members of a group that have events and do not acknowledge them. */
+@Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+class GroupTimeoutTest extends ServedTest<RealServer> {
+    private static final int PARTITIONS = 32;
+    private static final int STREAMS = 100;
+
+    @Override
+    protected RealServer newServer() throws IOException {
+        return new RealServer(settings -> settings.memberTimeoutMillis = 2000);
+    }
+
+    private GroupWorker join(String name) throws IOException {
+        return new GroupWorker(server.connect(), name);
+    }
+
+    private void append() throws IOException {
+        for (int i = 0; i < STREAMS; i++) {
+            client.send("EAPPEND", "s-" + i, "E");
+        }
+        for (int i = 0; i < STREAMS; i++) {
+            assertThat(client.readFrame()).doesNotStartWith("-");
+        }
+    }
+
+    private List<Reply> hangs() throws IOException {
+        return GroupWorker.groupAt(client).get("members").elements().stream()
+                .filter(member -> member.map().containsKey("hang"))
+                .map(member -> member.get("hang"))
+                .toList();
+    }
+
+    @Test
+    void silentMember_losesItsEvents_andIsTold() throws Exception {
+        try (GroupWorker silent = join("silent");
+                GroupWorker other = join("other")) {
+            other.listenUntil(() -> other.partitions.size() == PARTITIONS / 2);
+            append();
+            while (other.streams.size() < STREAMS) {
+                other.ping();
+            }
+            silent.listenUntil(() -> !silent.errors.isEmpty());
+
+            assertThat(silent.errors.getFirst())
+                    .startsWith("TIMEOUT this member of the group 'g' had events to acknowledge")
+                    .contains("2000 ms (group.member_timeout_ms)");
+            assertThat(silent.call("EACK", silent.id, "0").text()).startsWith("NOTFOUND ");
+            assertThat(other.errors).isEmpty();
+            Reply group = GroupWorker.groupAt(client);
+            assertThat(group.get("members").elements()).hasSize(1);
+            assertThat(group.get("last_timeout").get("client").string()).isEqualTo("silent");
+        }
+    }
+
+    /** It is shown as hanging only after the time in which a silent one would have gone. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void memberThatSendsCommands_keepsItsEvents_andIsShownToHang(boolean isElsewhere)
+            throws Exception {
+        try (GroupWorker busy = join("busy");
+                GroupWorker idle = join("idle")) {
+            busy.listenUntil(() -> busy.partitions.size() == PARTITIONS / 2);
+            idle.listenUntil(() -> idle.partitions.size() == PARTITIONS / 2);
+            client.call("HELLO", "3");
+            String stream = streamOf(busy);
+            client.call("EAPPEND", stream, "E");
+            client.call("EAPPEND", stream, "E");
+            busy.listenUntil(() -> busy.lastCursor == 1);
+            while (hangs().isEmpty()) {
+                if (isElsewhere) {
+                    assertThat(client.call("EACK", busy.id, "0")).isEqualTo("+OK\r\n");
+                } else {
+                    busy.ping();
+                }
+            }
+            assertThat(hangs())
+                    .extracting(hang -> hang.get("client").string())
+                    .containsExactly("busy");
+
+            busy.acknowledge();
+            while (!hangs().isEmpty()) {
+                busy.ping();
+            }
+            idle.ping(); // its first command for longer than the timeout
+            assertThat(idle.streams).isEmpty();
+            assertThat(idle.errors).isEmpty();
+            assertThat(busy.errors).isEmpty();
+        }
+    }
+
+    private String streamOf(GroupWorker worker) throws IOException {
+        for (int i = 0; ; i++) {
+            Reply appended = Reply.parse(client.call("EAPPEND", "s-" + i, "Other"));
+            if (worker.partitions.contains((int) appended.get("partition_id").number())) {
+                return "s-" + i;
+            }
+        }
+    }
+
+    @Test
+    void memberThatIsAlone_keepsItsEvents_untilAnotherComes() throws Exception {
+        append();
+        try (GroupWorker alone = join("")) {
+            alone.listenUntil(() -> alone.streams.size() == STREAMS);
+            while (hangs().isEmpty()) {
+                Thread.sleep(20);
+            }
+            assertThat(hangs().getFirst().get("client").string()).startsWith("127.0.0.1:");
+
+            try (GroupWorker other = join("other")) {
+                other.listenUntil(() -> other.streams.size() == STREAMS);
+                alone.listenUntil(() -> !alone.errors.isEmpty());
+            }
+        }
+    }
+
+    /** Pushes are no commands, however many there are. */
+    @Test
+    void silentMember_losesItsEvents_whileMoreArrive() throws Exception {
+        try (GroupWorker silent = join("silent");
+                GroupWorker other = join("other")) {
+            silent.listenUntil(() -> silent.partitions.size() == PARTITIONS / 2);
+            client.call("HELLO", "3");
+            String stream = streamOf(silent);
+            int events = 0;
+            while (other.streams.isEmpty()) {
+                client.call("EAPPEND", stream, "E");
+                other.ping();
+                assertThat(++events).as("events, which the window has room for").isLessThan(1000);
+            }
+        }
+    }
+}
