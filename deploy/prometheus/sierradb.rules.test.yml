@@ -115,3 +115,114 @@ tests:
             exp_annotations:
               summary: "only b has the events of partition 14 from 2 on"
               description: "A disk was set back to an old copy. See An old copy of a disk in docs/damage.md."
+
+  - name: one node was backed up, and then no more
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", instance="a"}', values: "3600x1700"}
+      - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", instance="b"}', values: "0x1700"}
+    alert_rule_test:
+      - {eval_time: 26h, alertname: SierraDBBackupOld}
+      - {eval_time: 28h, alertname: SierraDBNoBackup}
+      - eval_time: 28h
+        alertname: SierraDBBackupOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb}
+            exp_annotations:
+              summary: "the last good backup is 1d 3h 0m 0s old"
+              description: "Backups do not run, fail, or find damage. Run `sierradb backup` by hand and read what it says."
+
+  - name: there has never been a backup
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", instance="a"}', values: "0x1700"}
+    alert_rule_test:
+      - {eval_time: 25h, alertname: SierraDBNoBackup}
+      - {eval_time: 28h, alertname: SierraDBBackupOld}
+      - eval_time: 28h
+        alertname: SierraDBNoBackup
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb}
+            exp_annotations:
+              summary: "no node knows of a backup"
+              description: "See Backups in docs/operations.md."
+
+  - name: erasures wait as long as they should, and then longer
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_erasures_waiting{job="sierradb", instance="a"}', values: "3x200"}
+      - {series: 'sierradb_erasures_oldest_age_seconds{job="sierradb", instance="a"}', values: "0+60x200"}
+      - {series: 'sierradb_erase_delay_seconds{job="sierradb", instance="a"}', values: "3600x200"}
+      - {series: 'sierradb_erasures_blocked{job="sierradb", instance="a"}', values: "0x60 1x139"}
+    alert_rule_test:
+      - {eval_time: 60m, alertname: SierraDBErasuresBlocked}
+      - {eval_time: 120m, alertname: SierraDBErasuresLate}
+      - eval_time: 80m
+        alertname: SierraDBErasuresBlocked
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, instance: a}
+            exp_annotations:
+              summary: "3 erasures wait for a, which cannot go on with them"
+              description: "What was erased is still in its files. EERASED says why in waits_for."
+      - eval_time: 140m
+        alertname: SierraDBErasuresLate
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, instance: a}
+            exp_annotations:
+              summary: "3 erasures wait for a, an hour longer than erase.delay_ms"
+              description: "What was erased is still in its files. EERASED tells how many segments are left."
+
+  - name: one group keeps up with a busy store, and one has no workers
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_events_total{job="sierradb", instance="a"}', values: "0+60000x40"}
+      - {series: 'sierradb_group_lag_events{job="sierradb", instance="a", group="busy"}', values: "20000x40"}
+      - {series: 'sierradb_group_members{job="sierradb", instance="a", group="busy"}', values: "2x40"}
+      - {series: 'sierradb_group_lag_events{job="sierradb", instance="a", group="mails"}', values: "0+30000x40"}
+      - {series: 'sierradb_group_members{job="sierradb", instance="a", group="mails"}', values: "0x40"}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: SierraDBGroupBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, group: mails}
+            exp_annotations:
+              summary: "the group mails is 900000 events behind"
+              description: "That is more than came in five minutes. Its members are too slow or too few; ESUBS GROUPS lists them."
+      - eval_time: 30m
+        alertname: SierraDBGroupWithoutMembers
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, group: mails}
+            exp_annotations:
+              summary: "nobody works for the group mails"
+              description: "Start its workers. If it is not needed any more: EGROUP mails DELETE."
+
+  - name: members hang, time out and cannot read
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_group_member_hang_seconds{job="sierradb", instance="a", group="mails", member="m-1"}', values: "60+60x90"}
+      - {series: 'sierradb_group_member_timeout_timestamp_seconds{job="sierradb", instance="a", group="mails", member="m-2"}', values: "60x90"}
+      - {series: 'sierradb_group_unreadable_partitions{job="sierradb", instance="a", group="mails"}', values: "1x90"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: SierraDBGroupMemberHangs}
+      - eval_time: 9m
+        alertname: SierraDBGroupMemberHangs
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, group: mails, member: m-1}
+            exp_annotations:
+              summary: "m-1 of the group mails has acknowledged nothing for 10m 0s"
+              description: "It keeps its events, as it is alone or still sends commands. Restart it."
+      - eval_time: 9m
+        alertname: SierraDBGroupMemberTimedOut
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, group: mails, member: m-2}
+            exp_annotations:
+              summary: "m-2 of the group mails was silent and has lost its events"
+              description: "Other members do them. It hangs, or its work takes longer than group.member_timeout_ms and it sends no PING."
+      - {eval_time: 70m, alertname: SierraDBGroupMemberTimedOut}
+      - eval_time: 9m
+        alertname: SierraDBGroupPartitionsUnreadable
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, group: mails}
+            exp_annotations:
+              summary: "no member of the group mails can read 1 of its partitions"
+              description: "Their events wait. ESUBS GROUPS names the partitions, and the log of the member's node says why."

@@ -155,6 +155,82 @@ groups:
           summary: "{{ $labels.instance }} cannot write its indexes"
           description: "index_last_error in INFO persistence says why. Starts take longer without them."
 
+      # A backup is known to the node that it was made of.
+      - alert: SierraDBBackupOld
+        expr: time() - (max by (job) (sierradb_last_backup_timestamp_seconds) > 0) > 26 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the last good backup is {{ $value | humanizeDuration }} old"
+          description: "Backups do not run, fail, or find damage. Run `sierradb backup` by hand and read what it says."
+
+      - alert: SierraDBNoBackup
+        expr: max by (job) (sierradb_last_backup_timestamp_seconds) == 0
+        for: 26h
+        labels: {severity: warning}
+        annotations:
+          summary: "no node knows of a backup"
+          description: "See Backups in docs/operations.md."
+
+      - alert: SierraDBErasuresLate
+        expr: sierradb_erasures_waiting and sierradb_erasures_oldest_age_seconds > sierradb_erase_delay_seconds + 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} erasures wait for {{ $labels.instance }}, an hour longer than erase.delay_ms"
+          description: "What was erased is still in its files. EERASED tells how many segments are left."
+
+      - alert: SierraDBErasuresBlocked
+        expr: sierradb_erasures_waiting and sierradb_erasures_blocked == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} erasures wait for {{ $labels.instance }}, which cannot go on with them"
+          description: "What was erased is still in its files. EERASED says why in waits_for."
+
+      # A group that is well lags by what comes in five seconds, and by up to 1000 events that each member has left out.
+      - alert: SierraDBGroupBehind
+        expr: >-
+          max by (job, group) (sierradb_group_lag_events) > 1000 * (10 + max by (job, group) (sierradb_group_members))
+          unless max by (job, group) (sierradb_group_lag_events)
+          < on (job) group_left () max by (job) (increase(sierradb_events_total[5m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the group {{ $labels.group }} is {{ $value }} events behind"
+          description: "That is more than came in five minutes. Its members are too slow or too few; ESUBS GROUPS lists them."
+
+      - alert: SierraDBGroupWithoutMembers
+        expr: max by (job, group) (sierradb_group_members) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "nobody works for the group {{ $labels.group }}"
+          description: "Start its workers. If it is not needed any more: EGROUP {{ $labels.group }} DELETE."
+
+      - alert: SierraDBGroupMemberHangs
+        expr: max by (job, group, member) (sierradb_group_member_hang_seconds)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} of the group {{ $labels.group }} has acknowledged nothing for {{ $value | humanizeDuration }}"
+          description: "It keeps its events, as it is alone or still sends commands. Restart it."
+
+      - alert: SierraDBGroupMemberTimedOut
+        expr: time() - max by (job, group, member) (sierradb_group_member_timeout_timestamp_seconds) < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} of the group {{ $labels.group }} was silent and has lost its events"
+          description: "Other members do them. It hangs, or its work takes longer than group.member_timeout_ms and it sends no PING."
+
+      - alert: SierraDBGroupPartitionsUnreadable
+        expr: max by (job, group) (sierradb_group_unreadable_partitions) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "no member of the group {{ $labels.group }} can read {{ $value }} of its partitions"
+          description: "Their events wait. ESUBS GROUPS names the partitions, and the log of the member's node says why."
+
       - alert: SierraDBCertificateEnds
         expr: sierradb_tls_certificate_end_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}

@@ -21,6 +21,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStatus;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.DamageListener;
+import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.io.Device;
@@ -225,6 +226,16 @@ public final class LocalNode implements Node {
     @Override
     public @Nullable ClusterStatus clusterStatus() {
         return writers.clusterStatus();
+    }
+
+    @Override
+    public EraseStatus eraseStatus() {
+        return store.eraseStatus(/* streamId= */ null);
+    }
+
+    @Override
+    public long eraseDelayMillis() {
+        return options.store().eraseDelayMillis();
     }
 
     @Override

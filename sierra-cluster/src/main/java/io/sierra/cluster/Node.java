@@ -6,6 +6,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -88,6 +89,16 @@ public interface Node extends AutoCloseable {
      */
     default List<NodeErasures> erasures(@Nullable StreamId streamId) {
         return List.of();
+    }
+
+    /** How far this node has carried out the erasures that it has heard of. Asks no other node. */
+    default EraseStatus eraseStatus() {
+        return EraseStatus.NOTHING;
+    }
+
+    /** Time from an order to erase events until this node begins to write its files again. */
+    default long eraseDelayMillis() {
+        return 0;
     }
 
     /** Index of this node in its cluster; -1 if it is alone. */

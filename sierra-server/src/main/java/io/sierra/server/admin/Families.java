@@ -10,6 +10,7 @@ import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPoin
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.sierra.storage.concurrent.DurationCounts;
+import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -49,11 +50,18 @@ final class Families {
 
     /** Adds such a value for each of several things. */
     void gauges(String name, String help, String label, Map<?, ? extends Number> values) {
+        Map<Labels, Number> labelled = new LinkedHashMap<>();
+        values.forEach((thing, value) -> labelled.put(labels(label, thing), value));
+        gauges(name, help, labelled);
+    }
+
+    /** Adds such a value for each of several things that take more than one label. */
+    void gauges(String name, String help, Map<Labels, ? extends Number> values) {
         GaugeSnapshot.Builder family = GaugeSnapshot.builder().name(PREFIX + name).help(help);
-        values.forEach((thing, value) ->
+        values.forEach((labels, value) ->
                 family.dataPoint(
                         GaugeDataPointSnapshot.builder()
-                                .labels(labels(label, thing))
+                                .labels(labels)
                                 .value(value.doubleValue())
                                 .build()));
         all.metricSnapshot(family.build());

@@ -1,9 +1,16 @@
 package io.sierra.server.admin;
 
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.sierra.server.groups.Group.Hang;
+import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.Groups.Status;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,18 +24,74 @@ final class GroupMetrics {
     private GroupMetrics() {}
 
     static void addTo(Families out, Groups groups) {
-        Map<String, Long> lags = new TreeMap<>();
-        Map<String, Integer> members = new TreeMap<>();
+        List<Status> all;
         try {
-            for (Groups.Status group : groups.listNearby()) {
-                lags.put(group.name(), group.lag());
-                members.put(group.name(), group.group().members().size());
-            }
+            all = groups.listNearby();
         } catch (IOException | RuntimeException e) {
             LOG.debug("groups cannot be read now", e);
             return;
         }
-        out.gauges("group_lag_events", "Events that a group has not acknowledged.", "group", lags);
-        out.gauges("group_members", "Subscriptions that share its partitions.", "group", members);
+        out.gauges(
+                "group_lag_events",
+                "Events that a group has not acknowledged.",
+                "group",
+                each(all, Status::lag));
+        out.gauges(
+                "group_members",
+                "Subscriptions that share its partitions.",
+                "group",
+                each(all, one -> one.group().members().size()));
+        out.gauges(
+                "group_unreadable_partitions",
+                "Partitions that none of its members can read.",
+                "group",
+                each(all, one -> one.group().unreadable().size()));
+        out.gauges(
+                "group_member_hang_seconds",
+                "Time in which a member that hangs has acknowledged none of its events.",
+                hangs(all));
+        out.gauges(
+                "group_member_timeout_timestamp_seconds",
+                "When a member has last lost its events because it was silent.",
+                timeouts(all));
+    }
+
+    private static Map<String, Number> each(List<Status> all, Function<Status, Number> value) {
+        Map<String, Number> values = new TreeMap<>();
+        all.forEach(group -> values.put(group.name(), value.apply(group)));
+        return values;
+    }
+
+    /** Hangs by group and client. Of several members with one name the longest counts. */
+    private static Map<Labels, Double> hangs(List<Status> all) {
+        Map<Labels, Double> seconds = new TreeMap<>();
+        long now = System.currentTimeMillis();
+        for (Status status : all) {
+            for (Member member : status.group().members()) {
+                Hang hang = member.hang();
+                if (hang != null) {
+                    seconds.merge(
+                            labels(status, hang.client()),
+                            Math.max(0, now - hang.sinceMillis()) / 1e3,
+                            Math::max);
+                }
+            }
+        }
+        return seconds;
+    }
+
+    private static Map<Labels, Double> timeouts(List<Status> all) {
+        Map<Labels, Double> seconds = new TreeMap<>();
+        for (Status status : all) {
+            Timeout timeout = status.group().lastTimeout();
+            if (timeout != null) {
+                seconds.put(labels(status, timeout.client()), timeout.atMillis() / 1e3);
+            }
+        }
+        return seconds;
+    }
+
+    private static Labels labels(Status group, String client) {
+        return Labels.of("group", group.name(), "member", client);
     }
 }

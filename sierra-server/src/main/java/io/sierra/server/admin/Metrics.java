@@ -11,6 +11,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.server.connection.FrontEndStatus;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.info.EventCounter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.function.Supplier;
@@ -24,12 +25,14 @@ final class Metrics {
     private final Node node;
     private final Supplier<FrontEndStatus> frontEnd;
     private final Groups groups;
+    private final EventCounter events;
     private @Nullable PrometheusRegistry registry;
 
     Metrics(Node node, Supplier<FrontEndStatus> frontEnd) {
         this.node = node;
         this.frontEnd = frontEnd;
         this.groups = new Groups(node);
+        this.events = new EventCounter(node);
     }
 
     /** Writes the metrics in the format that {@code accept} prefers, a header of that name. */
@@ -57,7 +60,7 @@ final class Metrics {
     private MetricSnapshots collect() {
         Families families = new Families();
         TrafficMetrics.addTo(families, frontEnd.get(), node);
-        StoreMetrics.addTo(families, node);
+        StoreMetrics.addTo(families, node, events);
         GroupMetrics.addTo(families, groups);
         ClusterStatus cluster = node.clusterStatus();
         if (cluster != null) {

@@ -5,8 +5,13 @@ import io.sierra.cluster.NodeStatus;
 import io.sierra.cluster.NodeStatus.BucketStatus;
 import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.info.EventCounter;
 import io.sierra.storage.MetaFile;
+import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.bucket.EraseStatus;
 import java.io.File;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -17,12 +22,11 @@ import org.jspecify.annotations.Nullable;
 final class StoreMetrics {
     private StoreMetrics() {}
 
-    static void addTo(Families out, Node node) {
+    static void addTo(Families out, Node node, EventCounter events) {
         NodeStatus status = node.status();
-        out.counter(
-                "events",
-                "Confirmed events of all partitions, as far as this node knows.",
-                status.events());
+        events.count()
+                .ifPresent(count ->
+                        out.counter("events", "Confirmed events of all partitions.", count));
         out.gauges(
                 "partitions",
                 "Partitions by whether this node can read them.",
@@ -33,6 +37,39 @@ final class StoreMetrics {
         disk(out, status);
         indexes(out, status);
         scrub(out, node.scrubStatus());
+        backup(out, status);
+        erasures(out, node);
+    }
+
+    private static void backup(Families out, NodeStatus status) {
+        out.gauge(
+                "last_backup_timestamp_seconds",
+                "When the last good backup of this node was complete; 0 if none is known.",
+                LastBackup.of(Path.of(status.directory())).map(Instant::getEpochSecond).orElse(0L));
+    }
+
+    private static void erasures(Families out, Node node) {
+        EraseStatus status = node.eraseStatus();
+        long ageMillis =
+                status.waiting() == 0
+                        ? 0
+                        : Math.max(0, System.currentTimeMillis() - status.oldestMillis());
+        out.gauge(
+                "erasures_waiting",
+                "Erasures whose events may still be in the files of this node.",
+                status.waiting());
+        out.gauge(
+                "erasures_oldest_age_seconds",
+                "Time since the oldest of them was ordered; 0 if none waits.",
+                ageMillis / 1e3);
+        out.gauge(
+                "erasures_blocked",
+                "1 while something keeps them from being carried out, else 0.",
+                status.problem() == null ? 0 : 1);
+        out.gauge(
+                "erase_delay_seconds",
+                "Time for which erasures wait on purpose.",
+                node.eraseDelayMillis() / 1e3);
     }
 
     private static Map<String, Integer> partitions(Node node) {

@@ -4,6 +4,7 @@ import io.sierra.cluster.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,7 @@ public final class RecentTraffic {
     private static final List<String> READS = List.of("eget", "escan", "epscan");
 
     private final ServerMetrics metrics;
-    private final Node node;
+    private final EventCounter events;
     private final Queue<Sample> samples = new ConcurrentLinkedQueue<>();
     private Counts before;
 
@@ -32,18 +33,19 @@ public final class RecentTraffic {
     private record Sample(long events, long commands, long appendMicros, long readMicros) {}
 
     /** Totals at a tick. */
-    private record Counts(long events, long commands, long[] appends, long[] reads) {}
+    private record Counts(OptionalLong events, long commands, long[] appends, long[] reads) {}
 
     RecentTraffic(ServerMetrics metrics, Node node) {
         this.metrics = metrics;
-        this.node = node;
-        this.before = count();
+        this.events = new EventCounter(node);
+        // A cluster has no leaders yet that could be asked.
+        this.before = count(node.seesLatest() ? events.count() : OptionalLong.empty());
     }
 
-    private Counts count() {
+    private Counts count(OptionalLong eventCount) {
         Map<String, CommandMetrics.Totals> commands = metrics.commandTotals();
         return new Counts(
-                node.status().events(),
+                eventCount,
                 metrics.commands(),
                 latencies(commands, APPENDS),
                 latencies(commands, READS));
@@ -63,10 +65,12 @@ public final class RecentTraffic {
 
     /** Adds a value. Called by one thread every {@value #SECONDS} seconds. */
     void onTick() {
-        Counts now = count();
+        Counts now = count(events.count());
+        long appended =
+                before.events.isEmpty() ? 0 : now.events.orElseThrow() - before.events.getAsLong();
         samples.add(
                 new Sample(
-                        Math.max(0, now.events - before.events) / SECONDS,
+                        appended / SECONDS,
                         Math.max(0, now.commands - before.commands) / SECONDS,
                         slowestMicros(before.appends, now.appends),
                         slowestMicros(before.reads, now.reads)));

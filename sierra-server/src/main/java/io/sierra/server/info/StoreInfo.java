@@ -52,6 +52,7 @@ final class StoreInfo {
         out.field("partitions_failed", failedPartitions());
         scrub(out);
         out.field("last_backup_time", lastBackup(status));
+        out.field("erase_delay_ms", node.eraseDelayMillis());
         rebuild(out, status.rebuild());
         indexes(out, status.indexes());
         out.field("mapped_files", status.mappings().files());

@@ -28,10 +28,13 @@ final class ConsoleServer implements AutoCloseable {
 
     /** Serves the node and closes it, too. */
     ConsoleServer(Node node, AccessOptions access) throws IOException {
+        this(node, access, new TestServer.Settings());
+    }
+
+    ConsoleServer(Node node, AccessOptions access, TestServer.Settings settings)
+            throws IOException {
         this.node = node;
-        server =
-                SierraServer.start(
-                        node, new TestServer.Settings().toOptions(), access, /* tls= */ null);
+        server = SierraServer.start(node, settings.toOptions(), access, /* tls= */ null);
         admin =
                 AdminListener.start(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),

@@ -2,11 +2,19 @@ package io.sierra.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.connection.FrontEndStatus;
+import io.sierra.server.groups.Group;
+import io.sierra.server.groups.GroupText;
+import io.sierra.server.groups.Groups;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.SomeCluster;
@@ -14,12 +22,14 @@ import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -65,10 +75,41 @@ final class MetricNamesTest {
             SomeCluster cluster = new SomeCluster();
             cluster.conflicts = List.of(new Conflict(1, 2, 3));
             member.join(cluster.status());
+            appendTroubledGroup(real);
             Set<String> names = namesOf(member, frontEnd);
             names.addAll(namesOf(real, frontEnd));
             return names;
         }
+    }
+
+    /** Stores a group with a member that hangs in this process, and one that has timed out. */
+    private static void appendTroubledGroup(Node node) {
+        long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
+        Group group =
+                new Group(
+                        new Group.Filter(List.of(), ""),
+                        /* generation= */ 0,
+                        List.of(
+                                new Group.Member(
+                                        UUID.randomUUID(),
+                                        "a",
+                                        0,
+                                        startMillis,
+                                        new Group.Hang("a", 1),
+                                        Set.of())),
+                        List.of(),
+                        new Group.Timeout("b", 1));
+        StreamId stream = Groups.streamOf("g");
+        NewEvent event =
+                new NewEvent(
+                        stream,
+                        Groups.STATE_NAMES.getFirst(),
+                        /* id= */ null,
+                        ExpectedVersion.empty(),
+                        NewEvent.NOW,
+                        GroupText.write(group),
+                        /* metadata= */ new byte[0]);
+        BlockingAppend.to(node, new Command.Append(stream.defaultPartitionKey(), event));
     }
 
     private static Set<String> namesOf(Node node, FrontEndStatus frontEnd) throws IOException {

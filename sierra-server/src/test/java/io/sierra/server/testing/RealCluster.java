@@ -131,6 +131,11 @@ public final class RealCluster implements AutoCloseable {
         return new RespClient(get(index).server().localAddress());
     }
 
+    /** A node that runs. */
+    public LocalNode node(int index) {
+        return get(index).node();
+    }
+
     /** Stops a node; its data stays. */
     public void stop(int index) {
         get(index).server().close();

@@ -3,6 +3,7 @@ import {Repetition} from './repetition.js';
 import {text} from './resp.js';
 import {Table} from './table.js';
 import {count, counted, duration} from './text.js';
+import {troublesOf} from './upkeep.js';
 
 /** The console's own connections. */
 const OWN = 'console';
@@ -14,7 +15,7 @@ export class ConsumersView {
     #said = element('p', {class: 'said', role: 'status'});
     #nobody = emptiness('Nobody besides the console', element('p', {}, 'Clients appear here with what they follow.'));
     #subscriptions = new Table('Subscriptions', ['Client', ['Lag'], 'Window', 'Follows', 'Furthest behind', ['Sent']]);
-    #groups = new Table('Groups', ['Group', ['Lag'], 'Members']);
+    #groups = new Table('Groups', ['Group', ['Lag'], 'Members', 'State']);
     #clients = new Table('Clients',
         ['Client', 'User', ['Subscriptions'], 'Last command', 'Quiet for', 'Connected for', 'Library']);
 
@@ -70,10 +71,11 @@ function subscriptionRow(one) {
         windowOf(one), follows(one), furthest(one), count(one.sent ?? 0)];
 }
 
-/** A group without members is one that nobody works for. */
-function groupRow({group, lag, members}) {
-    return [text(group), count(lag), members.length === 0 ? element('strong', {class: 'warning'}, 'none')
-        : members.map((one) => `${text(one.name) || 'unnamed'}: ${counted(one.partitions, 'partition')}`).join(', ')];
+function groupRow(group) {
+    const troubles = troublesOf(group);
+    return [text(group.group), count(group.lag),
+        group.members.map((one) => `${text(one.name) || 'unnamed'}: ${counted(one.partitions, 'partition')}`).join(', ') || 'none',
+        troubles.length > 0 ? element('strong', {class: 'warning'}, troubles.join(' ')) : 'ok'];
 }
 
 function clientRow(client) {

@@ -6,6 +6,7 @@ import {Plot} from './plot.js';
 import {Repetition} from './repetition.js';
 import {Table} from './table.js';
 import {count, counted, duration, size, time} from './text.js';
+import {Upkeep} from './upkeep.js';
 
 /** Of an hour, as the server keeps them. */
 const MOST_VALUES = 360;
@@ -24,6 +25,7 @@ export class HealthView {
     #notes = element('ul', {class: 'notes', 'aria-label': 'What needs somebody'});
     #said = element('div', {});
     #names;
+    #upkeep;
     #looks = 0;
     #span = element('p', {class: 'said'});
     #restart = element('p', {class: 'said'});
@@ -44,8 +46,9 @@ export class HealthView {
     constructor(session) {
         this.#session = session;
         this.#names = new EventNames(session);
+        this.#upkeep = new Upkeep(session);
         this.element = element('section', {class: 'page', 'aria-labelledby': 'health-title'},
-            element('h1', {id: 'health-title'}, 'Health'), this.#said, this.#notes, this.#facts,
+            element('h1', {id: 'health-title'}, 'Health'), this.#said, this.#notes, this.#facts, this.#upkeep.element,
             element('div', {class: 'plots'}, Object.values(this.#plots).map((plot) => plot.element)),
             this.#span, this.#nodes.element, this.#restart, this.#names.element, this.#rest);
     }
@@ -54,10 +57,12 @@ export class HealthView {
         document.title = 'Health · SierraDB';
         this.#looks = 0;
         this.#repetition.start();
+        this.#upkeep.start();
     }
 
     close() {
         this.#repetition.stop();
+        this.#upkeep.stop();
     }
 
     async #look() {

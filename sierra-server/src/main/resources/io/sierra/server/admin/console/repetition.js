@@ -1,20 +1,20 @@
-const MILLIS = 2000;
-
-/** Does something at once and then every two seconds, until it is stopped. */
+/** Does something at once and then again and again, until it is stopped. */
 export class Repetition {
     #act;
+    #millis;
     #timer = null;
     #isBusy = false;
 
     /** @param act asynchronous; it is not begun again before it has ended */
-    constructor(act) {
+    constructor(act, millis = 2000) {
+        this.#millis = millis;
         this.#act = act;
     }
 
     /** Begins, unless it has. */
     start() {
         if (this.#timer === null) {
-            this.#timer = setInterval(() => this.#once(), MILLIS);
+            this.#timer = setInterval(() => this.#once(), this.#millis);
             void this.#once();
         }
     }

@@ -6,6 +6,7 @@ import {eventById} from './events.js';
 import {address, changed, slip} from './place.js';
 import {count, counted} from './text.js';
 import {Timeline} from './timeline.js';
+import {Upkeep} from './upkeep.js';
 import {VirtualList} from './virtual-list.js';
 
 const ORDERS = [['', 'by name'], ['size', 'most events first'], ['time', 'last event first']];
@@ -25,6 +26,7 @@ export class StreamsView {
     #order = choice({change: () => this.#search()}, ORDERS, '');
     #timeline;
     #event;
+    #upkeep;
 
     constructor(session) {
         this.#session = session;
@@ -34,13 +36,14 @@ export class StreamsView {
         };
         this.#timeline = new Timeline(session, refresh);
         this.#event = new EventView(session, refresh);
+        this.#upkeep = new Upkeep(session);
         this.element = element('div', {class: 'panes streams'},
             element('section', {class: 'pane', tabindex: '-1', 'aria-labelledby': 'streams-title'},
                 element('h1', {id: 'streams-title'}, 'Streams'),
                 element('form', {role: 'search', submit: (event) => event.preventDefault()},
                     field('Stream or event id', this.#find), field('Order', this.#order)),
                 this.#said, this.#list.element),
-            this.#timeline.element, this.#event.element);
+            this.#timeline.element, this.#event.element, this.#upkeep.element);
     }
 
     /** Shows what an address says. */
@@ -66,6 +69,11 @@ export class StreamsView {
         }
         this.#timeline.update(place);
         this.#event.update(place);
+        if (this.element.dataset.level === 'list') {
+            this.#upkeep.start();
+        } else {
+            this.#upkeep.stop();
+        }
         if (hadFocus) {
             this.#keepFocus();
         }
@@ -80,6 +88,7 @@ export class StreamsView {
     }
 
     close() {
+        this.#upkeep.stop();
         this.#searched = null;
     }
 

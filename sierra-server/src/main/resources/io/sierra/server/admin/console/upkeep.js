@@ -1,0 +1,146 @@
+import {element} from './dom.js';
+import {fieldsOf} from './info.js';
+import {Repetition} from './repetition.js';
+import {text} from './resp.js';
+import {count, counted, duration, time} from './text.js';
+
+/** Time between two looks, each of which asks all nodes. */
+const LOOK_MILLIS = 10_000;
+
+// The limits are those of the alerts in deploy/prometheus.
+const OLD_BACKUP_MILLIS = 26 * 3_600_000;
+const LATE_ERASURE_MILLIS = 3_600_000;
+const RECENT_TIMEOUT_MILLIS = 3_600_000;
+
+const MOST_GROUPS = 8;
+
+/** What goes wrong without any client noticing: backups, erasures and groups. */
+export class Upkeep {
+    #session;
+    #repetition = new Repetition(() => this.#look(), LOOK_MILLIS);
+    #backup = new Card('Last good backup');
+    #erasures = new Card('Erasures');
+    #groups = new Card('Groups');
+    #eraseDelayMillis = Infinity;
+    #isWanted = false;
+
+    /** One of its own: an answer that waits for a node holds up those behind it. */
+    #connection = null;
+
+    constructor(session) {
+        this.#session = session;
+        this.element = element('div', {class: 'upkeep'}, this.#backup.element, this.#erasures.element, this.#groups.element);
+    }
+
+    start() {
+        this.#isWanted = true;
+        this.#repetition.start();
+    }
+
+    stop() {
+        this.#isWanted = false;
+        this.#repetition.stop();
+        this.#connection?.close();
+    }
+
+    async #look() {
+        await this.#backup.show(async () => {
+            const fields = fieldsOf(await this.#call('INFO', 'persistence', 'cluster'));
+            this.#eraseDelayMillis = Number(fields.get('erase_delay_ms'));
+            return backupLines(fields);
+        });
+        await this.#groups.show(async () => groupLines(await this.#call('ESUBS', 'GROUPS')));
+        await this.#erasures.show(async () => erasureLines(await this.#call('EERASED'), this.#eraseDelayMillis));
+    }
+
+    async #call(...words) {
+        if (this.#isWanted && !this.#connection?.isOpen) {
+            this.#connection = await this.#session.another();
+        }
+        if (!this.#isWanted) {
+            this.#connection?.close();
+        }
+        return this.#connection.call(...words);
+    }
+}
+
+/** A heading and some lines; nothing for a user who may not know them. */
+class Card {
+    #lines = element('ul', {});
+    #isRefused = false;
+
+    constructor(title) {
+        this.element = element('section', {'aria-label': title, hidden: true}, element('h3', {}, title), this.#lines);
+    }
+
+    /** @param find gives the lines */
+    async show(find) {
+        if (this.#isRefused) {
+            return;
+        }
+        const lines = await find().catch((problem) => {
+            this.#isRefused = problem.code === 'NOPERM';
+            return [line('Not known now', false, problem.message)];
+        });
+        const fresh = element('ul', {}, lines);
+        if (!fresh.isEqualNode(this.#lines)) {
+            this.#lines.replaceWith(fresh);
+            this.#lines = fresh;
+        }
+        this.element.hidden = this.#isRefused;
+    }
+}
+
+function line(words, needsSomebody, ...details) {
+    return element('li', {}, element('span', {class: needsSomebody && 'warning'}, words),
+        details.filter(Boolean).map((detail) => element('small', {}, detail)));
+}
+
+function since(millis) {
+    return duration(Math.max(0, Date.now() - millis) / 1000);
+}
+
+/** In a cluster only the node that a backup was made of hears of it. */
+function backupLines(fields) {
+    const millis = 1000 * Number(fields.get('last_backup_time'));
+    const isCluster = fields.has('cluster_this_node');
+    const others = isCluster && 'Backups of other nodes are not known here.';
+    return [millis > 0 ? line(`${since(millis)} ago`, Date.now() - millis > OLD_BACKUP_MILLIS, time(millis), others)
+        : line(isCluster ? 'None of this node' : 'None known', !isCluster, others)];
+}
+
+function erasureLines(nodes, delayMillis) {
+    const lines = nodes.filter(({waiting}) => waiting !== 0).map(({node, waiting, oldest, waits_for: problem}) => {
+        if (waiting === null) {
+            return line(`Not known of node ${node}`, true, text(problem));
+        }
+        const isLate = oldest !== null && Date.now() - oldest > delayMillis + LATE_ERASURE_MILLIS;
+        return line(`${count(waiting)} ${waiting === 1 ? 'waits' : 'wait'}${nodes.length > 1 ? ` for node ${node}` : ''}`,
+            isLate || text(problem) !== '', oldest !== null && `The oldest was ordered ${since(oldest)} ago.`, text(problem));
+    });
+    return lines.length > 0 ? lines : [line('None waits', false)];
+}
+
+/** Those first that need somebody, then those that lag most. */
+function groupLines(groups) {
+    const shown = groups.map((group) => ({...group, troubles: troublesOf(group)}))
+        .toSorted((a, b) => Math.sign(b.troubles.length) - Math.sign(a.troubles.length) || b.lag - a.lag)
+        .slice(0, MOST_GROUPS)
+        .map(({group, lag, members, troubles}) => line(`${text(group)}: ${counted(lag, 'event')} behind`, troubles.length > 0,
+            ...troubles.length > 0 ? troubles : [counted(members.length, 'member')]));
+    if (groups.length > MOST_GROUPS) {
+        shown.push(element('li', {}, element('a', {href: '#/consumers'}, `and ${count(groups.length - MOST_GROUPS)} more`)));
+    }
+    return shown.length > 0 ? shown : [line('There are none', false)];
+}
+
+/** What is wrong with a group of ESUBS GROUPS, in sentences. */
+export function troublesOf({members, unreadable, last_timeout: timeout}) {
+    return [
+        members.length === 0 && 'It has no members.',
+        ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} hangs: nothing acknowledged for ${since(hang.time)}.`),
+        timeout && Date.now() - timeout.time < RECENT_TIMEOUT_MILLIS
+            && `${text(timeout.client)} was silent, and lost its events ${since(timeout.time)} ago.`,
+        unreadable && `No member can read ${unreadable.length === 1 ? `partition ${unreadable[0]}` : counted(unreadable.length, 'partition')}.`,
+    ].filter(Boolean);
+}

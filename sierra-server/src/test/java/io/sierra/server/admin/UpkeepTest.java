@@ -1,0 +1,132 @@
+package io.sierra.server.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.LocalNode;
+import io.sierra.cluster.NodeOptions;
+import io.sierra.server.access.AccessOptions;
+import io.sierra.server.testing.Browser;
+import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.TestServer;
+import io.sierra.storage.backup.LastBackup;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Backups, erasures and groups in the metrics and on the first page of the console. */
+final class UpkeepTest {
+    private static final String GROUP = "<b>größe";
+
+    private final Instant backup = Instant.now().minus(Duration.ofHours(50));
+
+    private @TempDir Path directory;
+    private ConsoleServer server;
+    private RespClient client;
+    private RespClient first;
+    private RespClient second;
+
+    @BeforeEach
+    void start() throws IOException {
+        TestServer.Settings settings = new TestServer.Settings();
+        settings.memberTimeoutMillis = 100;
+        server =
+                new ConsoleServer(
+                        LocalNode.open(NodeOptions.in(directory)), AccessOptions.OPEN, settings);
+        client = server.client();
+        first = server.client();
+        second = server.client();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        client.close();
+        first.close();
+        second.close();
+        server.close();
+    }
+
+    /** Lets a backup grow old, two erasures wait, one member time out and the next one hang. */
+    private void neglect() throws Exception {
+        LastBackup.note(directory, backup);
+        for (String stream : new String[] {"a", "b"}) {
+            client.call("EAPPEND", stream, "E", "PAYLOAD", "secret");
+            assertThat(client.call("EERASE", stream, "-", "+")).doesNotStartWith("-");
+        }
+        join(first, "mailer-1");
+        join(second, "mailer-2");
+    }
+
+    private void join(RespClient member, String name) throws Exception {
+        member.call("HELLO", "3", "SETNAME", name);
+        member.callWithText("EPSUB", "*", "FROM", "0", "WITH", "GROUP", GROUP);
+        RealCluster.await(
+                name + " hangs", () -> metrics().contains(ofMember("hang_seconds", name)));
+    }
+
+    private static String ofMember(String metric, String name) {
+        return "\nsierradb_group_member_%s{group=\"%s\",member=\"%s\"} "
+                .formatted(metric, GROUP, name);
+    }
+
+    private String metrics() {
+        try (InputStream page = URI.create(server.page() + "metrics").toURL().openStream()) {
+            return new String(page.readAllBytes(), UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void metrics_tellWhatIsNeglected() throws Exception {
+        assertThat(metrics())
+                .contains("\nsierradb_last_backup_timestamp_seconds 0.0\n")
+                .contains("\nsierradb_erasures_waiting 0.0\n")
+                .contains("\nsierradb_erasures_oldest_age_seconds 0.0\n");
+
+        neglect();
+
+        assertThat(metrics())
+                .contains(
+                        "\nsierradb_last_backup_timestamp_seconds "
+                                + (double) backup.getEpochSecond())
+                .contains("\nsierradb_erasures_waiting 2.0\n")
+                .containsPattern(
+                        "\nsierradb_erasures_oldest_age_seconds (?!0\\.0\n)\\d{1,3}\\.\\d+\n")
+                .contains("\nsierradb_erasures_blocked 0.0\n")
+                .contains("\nsierradb_erase_delay_seconds 3600.0\n")
+                .contains(ofMember("timeout_timestamp_seconds", "mailer-1"))
+                .doesNotContain(ofMember("hang_seconds", "mailer-1"));
+    }
+
+    @Test
+    void firstPage_tellsWhatIsNeglected() throws Exception {
+        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        try (Browser browser = new Browser()) {
+            browser.look(1400, 900, /* isDark= */ false);
+            browser.open(server.page());
+            browser.await("[aria-label='Last good backup']", "None known");
+            browser.await("[aria-label=Erasures]", "None waits");
+            neglect();
+
+            browser.open(server.page());
+
+            browser.await("[aria-label='Last good backup'] .warning", "2 d 2 h ago");
+            browser.await("[aria-label=Erasures]", "2 wait");
+            assertThat(browser.textOf("[aria-label=Groups]"))
+                    .containsPattern(GROUP + ": \\d+ events behind")
+                    .contains("mailer-2 hangs: nothing acknowledged for")
+                    .contains("mailer-1 was silent, and lost its events");
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.sierra.server.info;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.LatestEnd;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.testing.FakeNode;
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RespClient;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a node learns after its start is not counted as new events. */
+final class EventCounterTest {
+    private static final int EVENTS = 100;
+
+    private final List<LatestEnd> questions = new ArrayList<>();
+
+    @Test
+    void count_isThereOnceEachLeaderHasAnswered() {
+        try (FakeNode node = new FakeNode()) {
+            node.follow((receiver, _) -> questions.add(receiver));
+            int partitions = node.partitioning().partitionCount();
+            EventCounter counter = new EventCounter(node);
+            assertThat(counter.count()).isEmpty();
+            assertThat(counter.count()).isEmpty();
+            assertThat(questions).hasSize(partitions);
+
+            questions.removeLast().found(0, new Failure.NoLeader(partitions - 1));
+            questions.forEach(receiver -> receiver.found(7, null));
+            assertThat(counter.count()).isEmpty();
+            questions.getLast().found(7, null);
+
+            assertThat(counter.count()).hasValue(7L * partitions);
+        }
+    }
+
+    @Test
+    void lastHour_hasNoEventsThatWereOnlyLearntOf() {
+        try (FakeNode node = new FakeNode()) {
+            node.follow((receiver, _) -> questions.add(receiver));
+            InfoReport report =
+                    new InfoReport(
+                            ServerFacts.ofStart(() -> 9090, 100, "nio"),
+                            new ServerMetrics(List.of(), 1),
+                            node);
+            report.onTick();
+            questions.forEach(receiver -> receiver.found(1_000_000, null));
+            report.onTick();
+
+            assertThat(report.text(List.of("lasthour")))
+                    .contains("lasthour_events_per_second:0,0\r\n");
+        }
+    }
+
+    /** Each node has two thirds of the partitions, and none of the leaders after the restart. */
+    @Test
+    void count_afterARestart_isNotLessThanBefore(@TempDir Path directory) throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 3, 2)) {
+            cluster.startAll();
+            try (RespClient client = cluster.connect(0)) {
+                for (int i = 0; i < EVENTS; i++) {
+                    assertThat(client.call("EAPPEND", "s-" + i, "E")).doesNotStartWith("-");
+                }
+            }
+            for (int node = 0; node < 3; node++) {
+                cluster.stop(node);
+            }
+            cluster.start(0);
+            EventCounter counter = new EventCounter(cluster.node(0));
+            assertThat(cluster.node(0).status().events()).isLessThan(EVENTS);
+            assertThat(counter.count()).isEmpty();
+
+            cluster.start(1);
+            cluster.start(2);
+            RealCluster.await(
+                    "there is a count",
+                    () -> {
+                        OptionalLong count = counter.count();
+                        assertThat(count.orElse(EVENTS)).isEqualTo(EVENTS);
+                        return count.isPresent();
+                    });
+        }
+    }
+}
