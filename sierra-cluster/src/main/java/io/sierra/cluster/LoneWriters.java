@@ -44,7 +44,7 @@ final class LoneWriters implements Writers {
                         new BucketAgent.Options(
                                 options.syncPolicy(),
                                 options.syncInterval().toNanos(),
-                                /* looksBeforeWrites= */ false),
+                                /* isEmbedded= */ false),
                         InstantSource.system(),
                         onBatch,
                         OwnerThreads::onBug);

@@ -31,11 +31,14 @@ final class OwnerThreads {
 
     /** Ends the process: a thread that owns state has met an error that must not happen. */
     static void onBug(Throwable bug) {
-        LOG.error(
-                "{} met an error that must not happen; the process ends",
-                Thread.currentThread().getName(),
-                bug);
-        Runtime.getRuntime().halt(EXIT_BUG);
+        try {
+            LOG.error(
+                    "{} met an error that must not happen; the process ends",
+                    Thread.currentThread().getName(),
+                    bug);
+        } finally {
+            Runtime.getRuntime().halt(EXIT_BUG); // also if there is no memory for the log
+        }
     }
 
     /** Waits until all have ended. */

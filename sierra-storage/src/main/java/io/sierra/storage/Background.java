@@ -27,8 +27,8 @@ interface Background extends AutoCloseable {
      */
     void runAll(List<? extends Runnable> tasks);
 
-    /** Gives agents their threads, until the agents are closed; tells when these have ended. */
-    List<Thread> start(List<BucketAgent> agents);
+    /** Threads for agents, not yet started. They end when the agents are closed. */
+    List<Thread> threadsFor(List<BucketAgent> agents);
 
     /** Lets an agent without a thread of its own go on with what it was given. */
     default void goOn(BucketAgent agent) {}
@@ -75,10 +75,10 @@ interface Background extends AutoCloseable {
             }
 
             @Override
-            public List<Thread> start(List<BucketAgent> agents) {
+            public List<Thread> threadsFor(List<BucketAgent> agents) {
                 return agents.stream()
                         .map(agent ->
-                                Thread.ofPlatform().daemon().name("sierra-bucket").start(agent))
+                                Thread.ofPlatform().daemon().name("sierra-bucket").unstarted(agent))
                         .toList();
             }
 

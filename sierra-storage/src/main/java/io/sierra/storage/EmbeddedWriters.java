@@ -29,20 +29,27 @@ import org.slf4j.LoggerFactory;
  * <p>The threads that write start with the first append, because a server has writers of its own.
  */
 final class EmbeddedWriters {
-    /** Pause before another try if so many appends wait that there is no room for one more. */
+    /** Pause before another try if there is no room in a mailbox or on the heap. */
     private static final long NO_ROOM_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedWriters.class);
 
     private static final BucketAgent.Options OPTIONS =
             new BucketAgent.Options(
-                    SyncPolicy.ALWAYS, /* syncIntervalNanos= */ 0, /* looksBeforeWrites= */ true);
+                    SyncPolicy.ALWAYS, /* syncIntervalNanos= */ 0, /* isEmbedded= */ true);
 
     private final Partitioning partitioning;
     private final List<Bucket> buckets;
     private final Background background;
     private final InstantSource clock;
-    private volatile @Nullable BucketAgents agents;
+    private final LoneCaller loneCaller = new LoneCaller();
+
+    /** Agents, made once: a second set would write to the same files. */
+    private @Nullable BucketAgents agents;
+
+    /** The same, as soon as all their threads run. */
+    private volatile @Nullable BucketAgents running;
+
     private List<Thread> threads = List.of();
     private boolean closed;
 
@@ -99,7 +106,7 @@ final class EmbeddedWriters {
     }
 
     AppendResult append(PartitionKey partitionKey, List<NewEvent> events) {
-        return offer(new Append(partitionKey, events, /* isAwaited= */ true)).join();
+        return loneCaller.join(offer(new Append(partitionKey, events, /* isAwaited= */ true)));
     }
 
     CompletableFuture<AppendResult> appendAsync(PartitionKey partitionKey, List<NewEvent> events) {
@@ -129,27 +136,35 @@ final class EmbeddedWriters {
 
     /**
      * Looks for files that are gone and for erasures that are due, and waits until that is done.
+     *
+     * @return false after {@link #close}
      */
-    void look() {
+    boolean look() {
         List<CompletableFuture<Void>> looks = new ArrayList<>();
         BucketAgents started = agents();
         synchronized (this) {
-            if (started != null && !closed) {
-                started.all().forEach(agent -> looks.add(agent.look()));
-                started.all().forEach(background::goOn);
+            if (started == null || closed) {
+                return false;
             }
+            started.all().forEach(agent -> looks.add(agent.look()));
+            started.all().forEach(background::goOn);
         }
         looks.forEach(CompletableFuture::join);
+        return true;
     }
 
     /** Agents, which begin to work now if they have not yet; null after {@link #close}. */
     private @Nullable BucketAgents agents() {
-        BucketAgents started = agents;
+        BucketAgents started = running;
         return started == null ? start() : started;
     }
 
+    /** Goes on where an earlier caller has run out of stack, memory or threads. */
     private synchronized @Nullable BucketAgents start() {
-        if (agents == null && !closed) {
+        if (closed) {
+            return null;
+        }
+        if (agents == null) {
             int processors = Runtime.getRuntime().availableProcessors();
             BucketAgents all =
                     new BucketAgents(
@@ -160,15 +175,26 @@ final class EmbeddedWriters {
                             clock,
                             /* onBatch= */ _ -> {},
                             EmbeddedWriters::onError);
-            threads = background.start(all.all());
+            threads = background.threadsFor(all.all());
             agents = all;
         }
+        for (Thread thread : threads) {
+            if (thread.getState() == Thread.State.NEW) {
+                thread.start();
+            }
+        }
+        running = agents;
         return agents;
     }
 
     /** The bucket concerned takes no more writes; the program and the other buckets go on. */
     private static void onError(Throwable error) {
-        LOG.error("an error has come while events were written", error);
+        try {
+            LOG.error("an error has come while events were written", error);
+        } catch (RuntimeException | Error _) {
+            // The log is the program's, and must not end a thread that others wait for.
+            LockSupport.parkNanos(NO_ROOM_NANOS);
+        }
     }
 
     /** Answers what was accepted, and refuses what comes later. */

@@ -37,6 +37,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -56,6 +57,19 @@ import org.jspecify.annotations.Nullable;
  *
  * {@snippet class="io.sierra.storage.EmbeddedExample" region="example"}
  *
+ * <p>What a program has to know:
+ *
+ * <ul>
+ *   <li>An append returns when its events are on the disk and visible. Appends of many threads
+ *       share a sync; one thread gets as far with {@link #appendAsync(NewEvent) appendAsync}.
+ *   <li>Any thread may append, read and {@link #close}, and may be interrupted meanwhile: the
+ *       answer still comes, and it is true.
+ *   <li>A directory is open once at a time, in one process: close the store before a reload.
+ *   <li>An append that answers {@link Failure.WriteFailed} may be stored or not. After a disk error
+ *       or an {@link OutOfMemoryError} its bucket takes no more until the store is opened again.
+ *   <li>{@link StoreOptions#defaults} takes a sixth of the heap, 160 MiB at most.
+ * </ul>
+ *
  * <p>The indexes of sealed segments may be missing: somebody deleted them, or the process was
  * killed before they were written. They are then rebuilt, which takes as long as reading the
  * segments does, and {@link #open(Path, StoreOptions) open} waits for it unless {@link
@@ -63,13 +77,8 @@ import org.jspecify.annotations.Nullable;
  * Bucket.Loading}: appends to them are refused with {@link Failure.PartitionLoading}, reads fail
  * with a {@link PartitionLoadingException}, and both work as soon as it is done.
  *
- * <p>May be used from any thread. An append returns when it is durable and visible. Threads of the
- * store write the events: those of a program hand them over, and may be interrupted, run out of
- * memory or {@link #close} the store meanwhile. An error on a thread of the store fails the bucket
- * that was being written: it answers {@link Failure.WriteFailed} until the store is opened again.
- *
  * <p>An owner of a bucket's thread, such as a server, uses {@link #bucket} instead and must not
- * call {@link #append} or {@link #erase}.
+ * call {@link #append}, {@link #erase} or {@link #eraseWhatIsDue}: they start threads that write.
  */
 public final class EventStore implements AutoCloseable {
     /** Term of everything that is written without a cluster. */
@@ -86,6 +95,9 @@ public final class EventStore implements AutoCloseable {
     private final EmbeddedWriters writers;
 
     private final Object closing = new Object();
+
+    /** Not the store's monitor, which a program may hold while it waits for a bucket's thread. */
+    private final Object changingFeatures = new Object();
 
     private volatile Set<String> features;
     private volatile KeyRule keyRule;
@@ -131,7 +143,7 @@ public final class EventStore implements AutoCloseable {
         try {
             recoverBuckets(meta, options, lengths, seed, secrets, quorum);
             Bucket.load(buckets, options.maxRebuildBytesAtOpen());
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             closeQuietly(e);
             throw e;
         }
@@ -141,8 +153,8 @@ public final class EventStore implements AutoCloseable {
     /**
      * Opens the store in a directory, or creates one.
      *
-     * @throws IOException if another process has it open, if it was created with other options, or
-     *     if the disk fails
+     * @throws IOException if this process or another one has it open, if it was created with other
+     *     options, or if the disk fails
      */
     public static EventStore open(Path directory, StoreOptions options) throws IOException {
         return open(FileDevice.open(directory), options);
@@ -270,9 +282,10 @@ public final class EventStore implements AutoCloseable {
                                     seed,
                                     secrets,
                                     quorum));
-        } catch (IOException | RuntimeException e) {
-            background.close();
-            device.close();
+        } catch (IOException | RuntimeException | Error e) {
+            try (device) {
+                background.close();
+            }
             throw e;
         }
     }
@@ -408,19 +421,23 @@ public final class EventStore implements AutoCloseable {
      * Stores the features that programs have to know from now on. To be called before anything is
      * stored that others would misread.
      */
-    public synchronized void setFeatures(Set<String> changed) throws IOException {
-        if (!changed.equals(features)) { // a start has to work on a full disk
-            meta().with(changed).write(device);
-            features = Set.copyOf(changed);
-            keyRule = Features.keyRule(changed);
+    public void setFeatures(Set<String> changed) throws IOException {
+        synchronized (changingFeatures) {
+            if (!changed.equals(features)) { // a start has to work on a full disk
+                meta().with(changed).write(device);
+                features = Set.copyOf(changed);
+                keyRule = Features.keyRule(changed);
+            }
         }
     }
 
     /** Adds one more feature. */
-    public synchronized void addFeature(String feature) throws IOException {
-        Set<String> more = new TreeSet<>(features);
-        more.add(feature);
-        setFeatures(more);
+    public void addFeature(String feature) throws IOException {
+        synchronized (changingFeatures) {
+            Set<String> more = new TreeSet<>(features);
+            more.add(feature);
+            setFeatures(more);
+        }
     }
 
     /** Sets the decision on features that the store lacks and needs. */
@@ -471,9 +488,10 @@ public final class EventStore implements AutoCloseable {
      * @return where the events stand, or why nothing was written
      */
     public AppendResult append(PartitionKey partitionKey, List<NewEvent> events) {
-        Failure refusal = refusal(partitionKey, events);
+        List<NewEvent> own = List.copyOf(events);
+        Failure refusal = refusal(partitionKey, own);
         return refusal == null
-                ? writers.append(partitionKey, List.copyOf(events))
+                ? writers.append(partitionKey, own)
                 : new AppendResult.Refused(refusal);
     }
 
@@ -484,14 +502,16 @@ public final class EventStore implements AutoCloseable {
      */
     public CompletableFuture<AppendResult> appendAsync(
             PartitionKey partitionKey, List<NewEvent> events) {
-        Failure refusal = refusal(partitionKey, events);
+        List<NewEvent> own = List.copyOf(events);
+        Failure refusal = refusal(partitionKey, own);
         return refusal == null
-                ? writers.appendAsync(partitionKey, List.copyOf(events))
+                ? writers.appendAsync(partitionKey, own)
                 : CompletableFuture.completedFuture(new AppendResult.Refused(refusal));
     }
 
     private @Nullable Failure refusal(PartitionKey partitionKey, List<NewEvent> events) {
         for (NewEvent event : events) {
+            requireFields(event);
             String problem = keyRule.problemWith(event.streamId(), partitionKey);
             if (problem != null) {
                 return new Failure.InvalidArgument(problem);
@@ -502,7 +522,16 @@ public final class EventStore implements AutoCloseable {
         return state instanceof Bucket.Open ? null : state.failureOf(partitionId);
     }
 
-    /** Does the same without waiting: see {@link #appendAsync(PartitionKey, List)}. */
+    /** Throws on the caller's thread what would fail a whole bucket on the thread that writes. */
+    private static void requireFields(NewEvent event) {
+        Objects.requireNonNull(event.streamId(), "an event needs a streamId");
+        Objects.requireNonNull(event.name(), "an event needs a name");
+        Objects.requireNonNull(event.expectedVersion(), "an event needs an expectedVersion");
+        Objects.requireNonNull(event.payload(), "an event needs a payload, which may be empty");
+        Objects.requireNonNull(event.metadata(), "an event needs metadata, which may be empty");
+    }
+
+    /** Appends one event as {@link #append(NewEvent)} does, without waiting for the answer. */
     public CompletableFuture<AppendResult> appendAsync(NewEvent event) {
         return appendAsync(partitionKeyOf(event.streamId()), List.of(event));
     }
@@ -550,10 +579,14 @@ public final class EventStore implements AutoCloseable {
 
     /**
      * Goes on with erasures that are due, in the background. To be called now and then by a program
-     * that appends seldom; a server does so by itself.
+     * that has not appended since it opened the store; otherwise that happens once a second.
+     *
+     * @throws IOException if the store is closed, or a bucket has failed
      */
     public void eraseWhatIsDue() throws IOException {
-        writers.look();
+        if (!writers.look()) {
+            throw new IOException("the store is closed");
+        }
         for (Bucket bucket : buckets) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open) && open.failure() != null) {
                 throw new IOException(
@@ -790,22 +823,22 @@ public final class EventStore implements AutoCloseable {
 
     private void closeFiles() throws IOException {
         buckets.forEach(Bucket::stopLoading); // no useless work while others are closed
-        IOException failure = null;
+        Throwable failure = null;
         for (Bucket bucket : buckets) {
             try {
                 bucket.close();
-            } catch (IOException e) {
-                failure = e;
+            } catch (IOException | RuntimeException | Error e) {
+                failure = e; // the others must not be at work when the directory is free
             }
         }
         background.close();
         mappings.close();
         if (failure != null) {
-            throw failure;
+            throw asIOException(failure);
         }
     }
 
-    private void closeQuietly(Exception cause) {
+    private void closeQuietly(Throwable cause) {
         try {
             close();
         } catch (IOException e) {

@@ -35,7 +35,7 @@ final class CallerWrites implements Background {
     }
 
     @Override
-    public List<Thread> start(List<BucketAgent> agents) {
+    public List<Thread> threadsFor(List<BucketAgent> agents) {
         return List.of();
     }
 

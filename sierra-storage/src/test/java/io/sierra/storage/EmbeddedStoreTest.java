@@ -1,15 +1,22 @@
 package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.agent.BucketAgent;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.concurrent.Threads;
+import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
@@ -18,10 +25,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A store in a program whose threads are interrupted, end too early, or run out of memory. */
@@ -99,7 +110,180 @@ final class EmbeddedStoreTest {
         assertThat(store.appendAsync(event("order-1")).join().toString())
                 .contains("the store is closed");
         assertThatThrownBy(() -> store.streamVersion(ORDER)).hasMessage("the store is closed");
-        store.eraseWhatIsDue();
+        assertThatThrownBy(() -> store.scanStream(ORDER, 0, 9, 9, _ -> true))
+                .hasMessage("the store is closed");
+        assertThatThrownBy(() -> store.get(NewEvents.id(1), _ -> true))
+                .hasMessage("the store is closed");
+        assertThatThrownBy(() -> store.erase(ORDER, 0, 0)).hasMessage("the store is closed");
+        assertThatThrownBy(store::eraseWhatIsDue).hasMessage("the store is closed");
+    }
+
+    @Test
+    void eventWithANullField_throwsAtItsCaller_andOthersGoOn() throws IOException {
+        byte[] none = {};
+        ExpectedVersion any = ExpectedVersion.any();
+        try (EventStore store = open()) {
+            Map<String, NewEvent> events =
+                    Map.of(
+                            "name", withNulls(null, any, none, none),
+                            "expectedVersion", withNulls(none, null, none, none),
+                            "payload", withNulls(none, any, null, none),
+                            "metadata", withNulls(none, any, none, null));
+            events.forEach((field, event) -> {
+                assertThatNullPointerException()
+                        .isThrownBy(() -> store.append(event))
+                        .withMessageContaining(field);
+                assertThatNullPointerException()
+                        .isThrownBy(() -> store.appendAsync(event).join())
+                        .withMessageContaining(field);
+            });
+            assertThat(versionOf(store.append(event("order-1")))).isZero();
+        }
+    }
+
+    @SuppressWarnings("NullAway") // as a program without such checks
+    private static NewEvent withNulls(
+            byte @Nullable [] name,
+            @Nullable ExpectedVersion expected,
+            byte @Nullable [] payload,
+            byte @Nullable [] metadata) {
+        return new NewEvent(ORDER, name, null, expected, NewEvent.NOW, payload, metadata);
+    }
+
+    /** The first erasure is noted among the store's features, by the thread that writes. */
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void programThatLocksItsStore_getsItsAnswers() throws IOException {
+        try (EventStore store = open()) {
+            synchronized (store) {
+                store.append(event("order-1"));
+                assertThat(store.erase(ORDER, 0, 0)).isEqualTo(1);
+            }
+        }
+    }
+
+    @Test
+    void errorWhileThreadsAreStarted_leavesNoSecondWriter() throws IOException {
+        List<Thread> threads = new ArrayList<>();
+        try (EventStore store =
+                EventStore.open(
+                        FileDevice.open(directory),
+                        StoreOptions.defaults(),
+                        overflowingAtFirstStart(threads),
+                        Quorum.ALONE)) {
+            assertThatThrownBy(() -> store.append(event("order-1")))
+                    .isInstanceOf(StackOverflowError.class);
+            int made = threads.size();
+            for (String stream : streams()) {
+                assertThat(versionOf(store.append(event(stream)))).isZero();
+            }
+            assertThat(threads).hasSize(made);
+        }
+        assertThat(threads).noneMatch(Thread::isAlive);
+    }
+
+    /** Background whose caller reaches the end of its stack when the first thread runs. */
+    private static Background overflowingAtFirstStart(List<Thread> threads) {
+        Background real = Background.threads();
+        return new Background() {
+            @Override
+            public List<Thread> threadsFor(List<BucketAgent> agents) {
+                List<Thread> made = agents.stream().map(this::threadFor).toList();
+                threads.addAll(made);
+                return made;
+            }
+
+            private Thread threadFor(BucketAgent agent) {
+                return new Thread(agent) {
+                    @Override
+                    public synchronized void start() {
+                        super.start();
+                        if (equals(threads.getFirst())) {
+                            throw new StackOverflowError("planted");
+                        }
+                    }
+                };
+            }
+
+            @Override
+            public Executor allocation() {
+                return real.allocation();
+            }
+
+            @Override
+            public IndexOptions indexes() {
+                return real.indexes();
+            }
+
+            @Override
+            public void runAll(List<? extends Runnable> tasks) {
+                real.runAll(tasks);
+            }
+
+            @Override
+            public void close() {
+                real.close();
+            }
+        };
+    }
+
+    @Test
+    void errorWhileItOpens_leavesTheDirectoryFree() throws IOException {
+        FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
+        device.faults().runBefore(Operation.LIST, 1, EmbeddedStoreTest::runOutOfMemory);
+        assertThatThrownBy(() -> EventStore.open(device, StoreOptions.defaults()))
+                .isInstanceOf(OutOfMemoryError.class);
+        try (EventStore store = open()) {
+            assertThat(versionOf(store.append(event("order-1")))).isZero();
+        }
+    }
+
+    @Test
+    void errorWhileABucketCloses_closesTheOthers() throws IOException {
+        FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
+        try (EventStore store = open()) {
+            streams().forEach(stream -> store.append(event(stream)));
+        }
+        EventStore store = EventStore.open(device, StoreOptions.defaults());
+        BucketStore first = store.bucket(0);
+        first.stage(StoreOnDisk.key(0), List.of(event("order-1")), EventStore.ALONE_TERM, 0);
+        device.faults().runBefore(Operation.WRITE, 9, EmbeddedStoreTest::runOutOfMemory);
+        assertThatThrownBy(store::close).isInstanceOf(OutOfMemoryError.class);
+        for (String stream : streams()) {
+            assertThatThrownBy(() -> store.streamVersion(StreamId.of(stream)))
+                    .hasMessage("the store is closed");
+        }
+    }
+
+    private static void runOutOfMemory() {
+        throw new OutOfMemoryError("planted");
+    }
+
+    @Test
+    void interruptedThread_createsAStore() throws IOException {
+        Thread.currentThread().interrupt();
+        try (EventStore store =
+                EventStore.open(directory.resolve("new/orders"), StoreOptions.defaults())) {
+            assertThat(versionOf(store.append(event("order-1")))).isZero();
+        } finally {
+            assertThat(Thread.interrupted()).isTrue();
+        }
+    }
+
+    /** Their heads find no place in the cache; a search among those for each would take minutes. */
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void manyMoreStreamsInABatchThanInTheCache_areAppendedTo() throws IOException {
+        List<NewEvent> events =
+                IntStream.range(0, 150_000)
+                        .mapToObj(n -> NewEvents.event("{客户}:" + n, ""))
+                        .toList();
+        try (EventStore store =
+                EventStore.open(directory, StoreOptions.defaults().withCacheBytes(0))) {
+            PartitionKey key = store.partitionKeyOf(events.getFirst().streamId());
+            assertThat(versionOf(store.append(key, events))).isZero();
+            assertThat(versionOf(store.append(events.getLast()))).isEqualTo(1);
+        }
     }
 
     @Test
@@ -149,13 +333,7 @@ final class EmbeddedStoreTest {
         FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
         try (EventStore store = EventStore.open(device, StoreOptions.defaults())) {
             streams().forEach(stream -> store.append(event(stream)));
-            device.faults()
-                    .runBefore(
-                            Operation.WRITE,
-                            1,
-                            () -> {
-                                throw new OutOfMemoryError("planted");
-                            });
+            device.faults().runBefore(Operation.WRITE, 1, EmbeddedStoreTest::runOutOfMemory);
             assertThat(store.append(event("größe-0")).toString()).contains("planted");
             assertThat(store.append(event("größe-0"))).isInstanceOf(Refused.class);
             assertThat(streams().stream().filter(s -> versionOf(store.append(event(s))) == 1))

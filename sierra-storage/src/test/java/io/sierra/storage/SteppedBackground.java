@@ -75,7 +75,7 @@ final class SteppedBackground implements Background {
     }
 
     @Override
-    public List<Thread> start(List<BucketAgent> agents) {
+    public List<Thread> threadsFor(List<BucketAgent> agents) {
         return List.of();
     }
 

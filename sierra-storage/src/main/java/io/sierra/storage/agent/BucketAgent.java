@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +44,11 @@ public final class BucketAgent implements Runnable {
     /** Interval at which the agent checks whether the files are still there. */
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Pause while there is no memory even to report that. */
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** Time in which a thread of the same process that has got its answer may be back. */
+    private static final long LINGER_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
+
+    /** Free heap that tells a program which runs well from one that is running out of it. */
+    private static final int SPARE_BYTES = 500_000;
 
     private final Partitioning partitioning;
     private final List<BucketBatch> batches;
@@ -60,9 +62,15 @@ public final class BucketAgent implements Runnable {
     private final Consumer<Throwable> onError;
     private final Mailbox mailbox = new Mailbox(MAILBOX_CAPACITY);
     private final Consumer<AppendRequest> take = this::take;
+    private final BucketTask lookAt = this::lookAt;
     private final List<AppendRequest> group = new ArrayList<>(GROUP);
 
     private final AnsweredSinks sinks = new AnsweredSinks();
+
+    /** Array that nobody needs; without this field its allocation could be left out. */
+    @SuppressWarnings("unused")
+    private byte @Nullable [] spareMemory;
+
     private long nowMillis;
     private long lastSyncNanos = System.nanoTime();
     private long lastWorkNanos = lastSyncNanos;
@@ -78,11 +86,11 @@ public final class BucketAgent implements Runnable {
      * Ways to write.
      *
      * @param syncIntervalNanos used if the policy is {@link SyncPolicy#INTERVAL}
-     * @param looksBeforeWrites whether each write first checks that the files are still there, and
-     *     not only one in a second
+     * @param isEmbedded whether the callers are threads of a program. Then each write first checks
+     *     that the files are still there, not only one in a second, and the agent stays awake for a
+     *     moment after a single append
      */
-    public record Options(
-            SyncPolicy syncPolicy, long syncIntervalNanos, boolean looksBeforeWrites) {}
+    public record Options(SyncPolicy syncPolicy, long syncIntervalNanos, boolean isEmbedded) {}
 
     /**
      * Creates an agent of these buckets, of which some may still be loading.
@@ -90,7 +98,7 @@ public final class BucketAgent implements Runnable {
      * @param onBatch receives the id of a bucket when a batch of it is visible and answered, and
      *     when it has failed
      * @param onError receives what was thrown while a bucket was writing. If it returns, that
-     *     bucket takes no more writes
+     *     bucket takes no more writes. It must not throw
      */
     public BucketAgent(
             Partitioning partitioning,
@@ -129,8 +137,11 @@ public final class BucketAgent implements Runnable {
     public CompletableFuture<Void> look() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         mailbox.execute(() -> {
-            forEachBucket(BucketStore::requireInPlace);
-            done.complete(null);
+            try {
+                forEachBucket(BucketStore::requireInPlace);
+            } finally {
+                done.complete(null);
+            }
         });
         return done;
     }
@@ -143,6 +154,7 @@ public final class BucketAgent implements Runnable {
     /** Ends {@link #run} once everything that was accepted is answered. Any thread. */
     public void close() {
         mailbox.close();
+        mailbox.execute(() -> {}); // keeps a thread that is about to sleep from doing so
     }
 
     /** The duty cycle, until {@link #close}. */
@@ -151,15 +163,27 @@ public final class BucketAgent implements Runnable {
         while (true) {
             boolean last = mailbox.isClosed();
             try {
-                if (doWork(System.nanoTime()) == 0) {
+                int work = doWork(System.nanoTime());
+                if (work == 0) {
                     if (last) {
                         return;
                     }
                     mailbox.await(idleTimeoutNanos(System.nanoTime()));
+                } else if (work == 1 && options.isEmbedded) {
+                    linger();
                 }
             } catch (RuntimeException | Error e) {
-                onError(e); // and whoever waits gets an answer in the next round
+                onError.accept(e); // and whoever waits gets an answer in the next round
             }
+        }
+    }
+
+    /** Spares a lone caller the time that it takes to wake this thread. */
+    @SuppressWarnings("ThreadPriorityCheck") // Nothing relies on the yield.
+    private void linger() {
+        long start = System.nanoTime();
+        while (mailbox.isEmpty() && System.nanoTime() - start < LINGER_NANOS) {
+            Thread.yield(); // the caller may need this very processor
         }
     }
 
@@ -168,7 +192,8 @@ public final class BucketAgent implements Runnable {
         nowMillis = clock.millis();
         int tasks = mailbox.runTasks(TASK_LIMIT);
         int appends = drainMailbox();
-        for (BucketBatch batch : batches) {
+        for (int i = 0; i < batches.size(); i++) { // an idle round needs no memory
+            BucketBatch batch = batches.get(i);
             if (!batch.isEmpty()) {
                 commit(batch);
                 batch.answer(sinks); // they need not wait for the next bucket's sync
@@ -182,6 +207,7 @@ public final class BucketAgent implements Runnable {
     /** Takes a few requests at a time, whose memory is prefetched together. */
     private int drainMailbox() {
         int drained = 0;
+        group.clear(); // what an error has left there is answered as not written, and stays so
         while (mailbox.drain(take, Math.min(GROUP, DRAIN_LIMIT - drained)) > 0) {
             if (group.size() > 1) {
                 prefetch();
@@ -211,8 +237,8 @@ public final class BucketAgent implements Runnable {
                 fail(store, e);
             }
         }
-        for (BucketBatch batch : batches) {
-            if (batch.bucket().state() instanceof Bucket.Open(BucketStore store)) {
+        for (int i = 0; i < batches.size(); i++) { // an iterator would need memory
+            if (batches.get(i).bucket().state() instanceof Bucket.Open(BucketStore store)) {
                 try {
                     store.prefetch();
                 } catch (RuntimeException | Error e) {
@@ -243,7 +269,7 @@ public final class BucketAgent implements Runnable {
     private void commit(BucketBatch batch) {
         BucketStore store = batch.store();
         try {
-            if (options.looksBeforeWrites) {
+            if (options.isEmbedded) {
                 store.requireInPlace();
             }
             store.write();
@@ -263,15 +289,7 @@ public final class BucketAgent implements Runnable {
     /** Stops the writes of a bucket after an error that may have left something half-done. */
     private void fail(BucketStore store, Throwable error) {
         store.fail(error);
-        onError(error);
-    }
-
-    private void onError(Throwable error) {
-        try {
-            onError.accept(error);
-        } catch (OutOfMemoryError _) {
-            LockSupport.parkNanos(PAUSE_NANOS); // it may pass
-        }
+        onError.accept(error);
     }
 
     private void onTime(long nowNanos, boolean worked) {
@@ -281,18 +299,37 @@ public final class BucketAgent implements Runnable {
         }
         if (nowNanos - lastLookNanos >= LOOK_NANOS) {
             lastLookNanos = nowNanos;
-            forEachBucket(BucketStore::requireInPlace);
+            forEachBucket(lookAt);
         }
         if (options.syncPolicy == SyncPolicy.INTERVAL
                 && nowNanos - lastSyncNanos >= options.syncIntervalNanos) {
             lastSyncNanos = nowNanos;
             forEachBucket(BucketStore::sync);
         }
-        if (!durableEndNoted && nowNanos - lastWorkNanos >= IDLE_NANOS) {
+        if (!durableEndNoted && nowNanos - lastWorkNanos >= IDLE_NANOS && hasSpareMemory()) {
             durableEndNoted =
                     batches.stream()
                             .allMatch(batch -> batch.bucket().state() instanceof Bucket.Open);
             forEachBucket(BucketStore::noteDurableEnd);
+        }
+    }
+
+    /** Does no needless work in a program, whose heap may be full just now. */
+    private void lookAt(BucketStore store) throws IOException {
+        if (!options.isEmbedded || store.hasErasures()) {
+            store.requireInPlace();
+        }
+    }
+
+    /** Whether a write that can wait may begin: a full heap would cost the program its bucket. */
+    private boolean hasSpareMemory() {
+        try {
+            spareMemory = options.isEmbedded ? new byte[SPARE_BYTES] : null;
+            return true;
+        } catch (OutOfMemoryError _) {
+            return false;
+        } finally {
+            spareMemory = null;
         }
     }
 
@@ -301,8 +338,8 @@ public final class BucketAgent implements Runnable {
     }
 
     private void forEachBucket(BucketTask task) {
-        for (BucketBatch batch : batches) {
-            if (batch.bucket().state() instanceof Bucket.Open(BucketStore store)
+        for (int i = 0; i < batches.size(); i++) {
+            if (batches.get(i).bucket().state() instanceof Bucket.Open(BucketStore store)
                     && store.failure() == null) {
                 try {
                     task.run(store);

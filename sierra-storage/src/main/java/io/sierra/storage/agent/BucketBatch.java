@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class BucketBatch {
     private final Bucket bucket;
 
-    /** Answer after an error that has left no memory to make one. */
+    /** Answer after an error that has come before the request's turn, or has left no memory. */
     private final AppendResult.Refused unfinished;
 
     private @Nullable AppendRequest first;
@@ -48,16 +48,17 @@ final class BucketBatch {
         last = request;
     }
 
-    /** Answers all requests. Refusals have waited, too: they may rest on an append of the batch. */
+    /**
+     * Answers all requests. Refusals have waited, too: they may rest on an append of the batch.
+     * After an error the rest stays in the batch, for the next call.
+     */
     void answer(AnsweredSinks sinks) {
-        AppendRequest request = first;
-        first = null;
-        last = null;
-        while (request != null) {
-            AppendRequest next = request.next;
+        for (AppendRequest request = first; request != null; request = first) {
+            AppendResult result = answerTo(request);
+            first = request.next;
+            last = first == null ? null : last;
             request.next = null;
-            sinks.answer(request, answerTo(request));
-            request = next;
+            sinks.answer(request, result);
         }
         sinks.flush();
     }
@@ -69,9 +70,10 @@ final class BucketBatch {
             return staged;
         }
         try {
-            return staged == null || store.failure() != null
-                    ? store.writeFailed()
-                    : store.answerWithoutRoom(staged);
+            if (store.failure() != null) {
+                return store.writeFailed();
+            }
+            return staged == null ? unfinished : store.answerWithoutRoom(staged);
         } catch (OutOfMemoryError _) {
             return unfinished;
         }

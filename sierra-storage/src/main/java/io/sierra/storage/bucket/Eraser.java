@@ -274,6 +274,11 @@ final class Eraser implements AutoCloseable {
                 || waiting.values().stream().anyMatch(erasure -> isDue(erasure, nowMillis));
     }
 
+    /** Whether it has erasures that may become due. */
+    boolean hasErasures() {
+        return !confirmed.isEmpty();
+    }
+
     private boolean isDue(Erasure erasure, long nowMillis) {
         return TimeUnit.NANOSECONDS.toMillis(erasure.timeNanos()) + files.eraseDelayMillis()
                 <= nowMillis;

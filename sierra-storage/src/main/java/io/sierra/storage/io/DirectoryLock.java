@@ -79,7 +79,7 @@ final class DirectoryLock {
             Closeable lockedHere = lockHere(directory);
             try {
                 return take(directory, lockedHere);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | Error e) {
                 lockedHere.close();
                 throw e;
             }
@@ -99,7 +99,7 @@ final class DirectoryLock {
             }
             write(file, directory);
             return new DirectoryLock(directory, lockedHere, file);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             file.close();
             throw e;
         }

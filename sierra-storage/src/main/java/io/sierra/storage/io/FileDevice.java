@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -272,7 +273,8 @@ public final class FileDevice implements Device {
 
     private static void force(Path directory) throws IOException {
         if (!DIRECTORIES_CAN_BE_FORCED) return;
-        try (FileChannel channel = FileChannel.open(directory, READ)) {
+        // A program's own thread creates the directory, and no interrupt closes such a channel.
+        try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, READ)) {
             channel.force(true);
         }
     }

@@ -4,8 +4,7 @@ import io.sierra.storage.concurrent.RefCounted;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 final class Mapping extends RefCounted {
     private final String path;
     private final Arena arena = Arena.ofShared();
-    private final CompletableFuture<MemorySegment> loading = new CompletableFuture<>();
     private volatile @Nullable MemorySegment segment;
 
     /** Written before {@link #segment}. */
@@ -34,31 +32,31 @@ final class Mapping extends RefCounted {
         return path;
     }
 
-    /** Maps the whole file and closes it again, since a mapping needs no descriptor. */
-    void load(Device device) throws IOException {
+    /**
+     * Maps the whole file and closes it again, since a mapping needs no descriptor. Others wait at
+     * the monitor, which they get whatever befalls this thread, and then try by themselves.
+     *
+     * @return false if another thread has done it
+     */
+    synchronized boolean load(Device device) throws IOException {
+        if (segment != null) {
+            return false;
+        }
         MemorySegment bytes;
         try (DeviceFile file = device.openForReading(path)) {
             bytes = file.mapAll(arena);
             pieces = file.piecesIn(bytes);
-        } catch (IOException | RuntimeException | Error e) {
-            loading.completeExceptionally(e);
-            throw e;
         }
         segment = bytes;
-        loading.complete(bytes);
+        return true;
     }
 
-    /** The mapped bytes, as soon as the thread that loads them is done. */
-    MemorySegment await() throws IOException {
-        MemorySegment loaded = segment;
-        try {
-            return loaded == null ? loading.join() : loaded;
-        } catch (CompletionException e) {
-            throw new IOException("cannot map " + path + ": " + e.getCause(), e);
-        }
+    /** The mapped bytes. To be asked after {@link #load}. */
+    MemorySegment bytes() {
+        return Objects.requireNonNull(segment);
     }
 
-    /** Places of the pieces if the file is packed. To be asked after {@link #await}. */
+    /** Places of the pieces if the file is packed. To be asked after {@link #load}. */
     @Nullable PackedTable pieces() {
         return pieces;
     }

@@ -72,7 +72,7 @@ public final class MappingCache implements AutoCloseable {
             Mapping mapping = mappings.get(path);
             if (mapping == null) {
                 Mapping fresh = new Mapping(path);
-                if (mappings.putIfAbsent(path, fresh) == null) return load(fresh);
+                if (mappings.putIfAbsent(path, fresh) == null) return share(fresh);
             } else if (mapping.tryRetain()) {
                 return share(mapping);
             }
@@ -132,38 +132,35 @@ public final class MappingCache implements AutoCloseable {
         mappings.values().forEach(this::remove);
     }
 
-    private Lease load(Mapping fresh) throws IOException {
-        misses.increment();
-        try {
-            fresh.load(device);
-        } catch (IOException | RuntimeException | Error e) {
-            remove(fresh);
-            release(fresh);
-            throw e;
+    /** Lease of a mapping for which the caller has a reference, and which may not be loaded yet. */
+    private Lease share(Mapping mapping) throws IOException {
+        if (mapping.isLoaded() || !load(mapping)) {
+            hits.increment();
+            return lease(mapping);
         }
-        MemorySegment segment = fresh.await();
+        misses.increment();
         mapped.increment();
-        mappedBytes.add(segment.byteSize());
-        Lease lease = lease(fresh, segment);
+        mappedBytes.add(mapping.lengthBytes());
+        Lease lease = lease(mapping);
         loads.incrementAndGet(); // uses from now on count as later
         trim();
         return lease;
     }
 
-    private Lease share(Mapping mapping) throws IOException {
+    private boolean load(Mapping mapping) throws IOException {
         try {
-            MemorySegment segment = mapping.await();
-            hits.increment();
-            return lease(mapping, segment);
-        } catch (IOException e) {
+            return mapping.load(device);
+        } catch (IOException | RuntimeException | Error e) {
+            remove(mapping);
             release(mapping);
+            misses.increment();
             throw e;
         }
     }
 
-    private Lease lease(Mapping mapping, MemorySegment segment) {
+    private Lease lease(Mapping mapping) {
         mapping.usedAt(loads.get());
-        return new Lease(mapping, segment);
+        return new Lease(mapping, mapping.bytes());
     }
 
     /** Evicts the idle mappings that were not used for longest, down to the limit. */

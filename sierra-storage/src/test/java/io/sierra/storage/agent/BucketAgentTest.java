@@ -1,6 +1,7 @@
 package io.sierra.storage.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
@@ -123,12 +124,33 @@ final class BucketAgentTest {
         assertThat(store.append(event())).isInstanceOf(AppendResult.Refused.class);
     }
 
+    /** To wake a caller may need memory. */
+    @Test
+    void errorInAnAnswer_leavesTheOthersForTheNextRound() {
+        AppendSink failing =
+                new AppendSink() {
+                    @Override
+                    public void completed(AppendRequest request, AppendResult result) {
+                        throw new OutOfMemoryError("planted");
+                    }
+
+                    @Override
+                    public void flush() {}
+                };
+        BucketAgent agent = agent(SyncPolicy.ALWAYS);
+        offer(agent, failing);
+        offer(agent, sink);
+        assertThatThrownBy(() -> agent.doWork(start)).hasMessage("planted");
+        agent.doWork(start);
+        assertThat(syncsAtAnswer).containsExactly(1L);
+    }
+
     private BucketAgent agent(SyncPolicy policy) {
         BucketAgent agent =
                 new BucketAgent(
                         store.partitioning(),
                         store.buckets(),
-                        new BucketAgent.Options(policy, INTERVAL, /* looksBeforeWrites= */ false),
+                        new BucketAgent.Options(policy, INTERVAL, /* isEmbedded= */ false),
                         InstantSource.system(),
                         _ -> {},
                         e -> {
@@ -139,11 +161,15 @@ final class BucketAgentTest {
     }
 
     private void append(BucketAgent agent, long nowNanos) {
+        offer(agent, sink);
+        assertThat(agent.doWork(nowNanos)).isEqualTo(1);
+    }
+
+    private static void offer(BucketAgent agent, AppendSink sink) {
         NewEvent event = event();
         PartitionKey key = event.streamId().defaultPartitionKey();
         assertThat(agent.offer(new AppendRequest(key, List.of(event), List.of(), sink) {}))
                 .isNull();
-        assertThat(agent.doWork(nowNanos)).isEqualTo(1);
     }
 
     private static NewEvent event() {

@@ -54,8 +54,7 @@ final class FullDiskTest {
                     new BucketAgent(
                             store.partitioning(),
                             store.buckets(),
-                            new BucketAgent.Options(
-                                    SyncPolicy.ALWAYS, 0, /* looksBeforeWrites= */ false),
+                            new BucketAgent.Options(SyncPolicy.ALWAYS, 0, /* isEmbedded= */ false),
                             InstantSource.system(),
                             _ -> {},
                             e -> {

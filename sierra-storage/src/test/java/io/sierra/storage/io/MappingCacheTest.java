@@ -3,6 +3,7 @@ package io.sierra.storage.io;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.MappingCache.Counters;
@@ -17,6 +18,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
@@ -185,6 +187,30 @@ class MappingCacheTest {
         assertThatIOException().isThrownBy(() -> cache.acquire("missing"));
         assertThat(cache.counters()).isEqualTo(new Counters(0, 2, 0, 0, 0));
         assertThat(Bytes.of(use("a"))).isEqualTo("file a");
+    }
+
+    @Test
+    void acquire_whileAnotherThreadRunsOutOfStackWithThatFile_mapsIt() throws Exception {
+        FutureTask<String> bystander =
+                new FutureTask<>(() -> {
+                    try (Lease lease = cache.acquire("a")) {
+                        return Bytes.of(lease.segment());
+                    }
+                });
+        Thread thread = new Thread(bystander);
+        device.faults()
+                .runBefore(
+                        Operation.MAP,
+                        1,
+                        () -> {
+                            thread.start();
+                            while (thread.getState() == Thread.State.RUNNABLE) {
+                                Thread.onSpinWait();
+                            }
+                            throw new StackOverflowError("planted");
+                        });
+        assertThatThrownBy(() -> cache.acquire("a")).hasMessage("planted");
+        assertThat(bystander.get()).isEqualTo("file a");
     }
 
     @Test
