@@ -117,18 +117,19 @@ final class EmbeddedClient implements Runnable {
         onResult(opened, order, events, result);
     }
 
-    /** Has several appends under way at a time. */
+    /**
+     * Has several appends under way at a time. Waits for the store's own futures: the JDK never
+     * completes a later stage whose action has found the heap full.
+     */
     private void appendAsync(EmbeddedMain.Opened opened) {
-        List<CompletableFuture<Void>> underWay = new ArrayList<>();
+        List<Runnable> underWay = new ArrayList<>();
         for (int left = random.nextInt(MAX_UNDER_WAY); left > 0; left--) {
             int order = random.nextInt(ORDERS);
             NewEvent event = newEvent(streamOf(order), ExpectedVersion.any());
-            underWay.add(
-                    opened.store()
-                            .appendAsync(event)
-                            .thenAccept(result -> onResult(opened, order, List.of(event), result)));
+            CompletableFuture<AppendResult> answer = opened.store().appendAsync(event);
+            underWay.add(() -> onResult(opened, order, List.of(event), answer.join()));
         }
-        underWay.forEach(CompletableFuture::join);
+        underWay.forEach(Runnable::run);
     }
 
     private void onResult(

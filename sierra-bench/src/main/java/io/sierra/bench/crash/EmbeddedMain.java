@@ -47,7 +47,7 @@ final class EmbeddedMain {
     private volatile boolean stopping;
 
     /** What takes all memory for a moment. */
-    private Object @Nullable [] hog;
+    private @Nullable Object hog;
 
     /** What programs do to their store, mostly without knowing. */
     enum Trouble {
@@ -249,7 +249,7 @@ final class EmbeddedMain {
         for (int length = 100_000; length > 0; length /= 10) {
             try {
                 while (true) {
-                    Object[] next = new Object[length];
+                    @Nullable Object[] next = new Object[length];
                     next[0] = hog;
                     hog = next;
                 }
