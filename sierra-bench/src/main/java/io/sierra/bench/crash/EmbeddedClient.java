@@ -88,7 +88,7 @@ final class EmbeddedClient implements Runnable {
     }
 
     private void onFailure(EmbeddedMain.Opened opened, Throwable failure) {
-        if (!opened.mayFail()) {
+        if (!opened.mayFail() && !program.isBeyondRepair(failure)) {
             ledger.violation(failure);
         }
         LockSupport.parkNanos(PAUSE_AFTER_FAILURE_NANOS);

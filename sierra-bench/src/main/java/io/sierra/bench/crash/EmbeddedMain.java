@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,9 @@ final class EmbeddedMain {
     private static final int CALLS_NEAR_END = 100;
     private static final int PATIENCE_SECONDS = 30;
 
+    private static final Pattern LINKAGE_ERROR =
+            Pattern.compile("BootstrapMethodError|NoClassDefFoundError");
+
     private final Path directory;
     private final EmbeddedLedger.Writer ledger;
     private final SplittableRandom random;
@@ -45,6 +49,9 @@ final class EmbeddedMain {
     private final List<Thread> threads = new ArrayList<>();
     private volatile Opened opened;
     private volatile boolean stopping;
+
+    /** Whether heap or stack have ever been full. */
+    private volatile boolean wasExhausted;
 
     /** What takes all memory for a moment. */
     private @Nullable Object hog;
@@ -130,10 +137,10 @@ final class EmbeddedMain {
         BufferedReader troubles =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         try (EmbeddedLedger.Writer ledger = new EmbeddedLedger.Writer(Path.of(arguments[1]))) {
+            EmbeddedMain program = null;
             try {
-                EmbeddedMain program =
-                        new EmbeddedMain(
-                                Path.of(arguments[0]), ledger, Long.parseLong(arguments[2]));
+                long seed = Long.parseLong(arguments[2]);
+                program = new EmbeddedMain(Path.of(arguments[0]), ledger, seed);
                 program.start(Boolean.parseBoolean(arguments[3]));
                 answers.println("started");
                 for (String name; (name = troubles.readLine()) != null; ) {
@@ -142,7 +149,9 @@ final class EmbeddedMain {
                 }
                 program.stop();
             } catch (Throwable e) {
-                ledger.violation(e);
+                if (program == null || !program.isBeyondRepair(e)) {
+                    ledger.violation(e);
+                }
                 Runtime.getRuntime().halt(1);
             }
         }
@@ -150,6 +159,14 @@ final class EmbeddedMain {
 
     Opened opened() {
         return opened;
+    }
+
+    /**
+     * Whether the failure is one that only another process is rid of. A class or lambda that the
+     * JVM could not link for lack of heap or stack fails from then on (JVMS 5.4.3 and 5.5).
+     */
+    boolean isBeyondRepair(Throwable failure) {
+        return wasExhausted && LINKAGE_ERROR.matcher(failure.toString()).find();
     }
 
     boolean isStopping() {
@@ -245,6 +262,7 @@ final class EmbeddedMain {
     /** Takes all memory but a few bytes, and gives it back. */
     private void fillHeap() {
         opened.mayFail = true;
+        wasExhausted = true;
         byte[] free = new byte[random.nextInt(MAX_FREE_BYTES)];
         for (int length = 100_000; length > 0; length /= 10) {
             try {
@@ -264,6 +282,7 @@ final class EmbeddedMain {
 
     private void fillStack() throws InterruptedException {
         opened.mayFail = true;
+        wasExhausted = true;
         EmbeddedClient client = newClient();
         Thread thread = new Thread(null, () -> requestFromEnd(client), "deep", SMALL_STACK_BYTES);
         thread.start();
