@@ -94,7 +94,7 @@ final class EmbeddedScenario {
             pause();
             if (random.nextInt(4) == 0) {
                 story.add("end");
-                troubles.close();
+                process.getOutputStream().close();
                 awaitAnswer(process, reader);
             } else if (random.nextBoolean()) {
                 Trouble trouble = anyTrouble(virtual);
