@@ -66,8 +66,8 @@ import org.jspecify.annotations.Nullable;
  *       answer still comes, and it is true.
  *   <li>A directory is open once at a time, in one process: close the store before a reload.
  *   <li>An append that answers {@link Failure.WriteFailed} may be stored or not. After a disk error
- *       or an {@link OutOfMemoryError} its bucket takes no more until the store is opened again.
- *       If it then tells of a {@link LinkageError}, the program has to start again.
+ *       or an {@link OutOfMemoryError} its bucket takes no more until the store is opened again. If
+ *       it then tells of a {@link LinkageError}, the program has to start again.
  *   <li>{@link StoreOptions#defaults} takes a sixth of the heap, 160 MiB at most.
  * </ul>
  *
