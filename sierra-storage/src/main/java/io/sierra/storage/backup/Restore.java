@@ -104,7 +104,7 @@ public final class Restore {
      * The same.
      *
      * @param isAsItWas whether events come back that were erased after the backup, as far as a
-     *     later backup in the same place tells
+     *     later backup of the same history in the same place tells
      */
     public static Map<Integer, String> restore(
             BackupTarget source,
@@ -199,7 +199,7 @@ public final class Restore {
 
     /** Erases what was erased after the backup. */
     private void eraseLater() throws IOException {
-        LaterErasures later = new LaterErasures(source, manifest);
+        LaterErasures later = new LaterErasures(source, manifest, listener);
         for (SegmentCopy copy : manifest.segments()) {
             long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
             if (later.applyTo(copy, device, nowNanos)) {

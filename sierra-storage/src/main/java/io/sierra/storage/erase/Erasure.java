@@ -180,6 +180,20 @@ public record Erasure(
                 lastSequence);
     }
 
+    /** The same order under another number. */
+    public Erasure withNumber(long newNumber) {
+        return new Erasure(
+                partitionId,
+                newNumber,
+                segmentNumber,
+                timeNanos,
+                streamId,
+                firstVersion,
+                lastVersion,
+                firstSequence,
+                lastSequence);
+    }
+
     /** The same order for the events before this sequence alone. */
     public Erasure before(long endSequence) {
         return new Erasure(
