@@ -1,5 +1,6 @@
 package io.sierra.storage;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
@@ -19,6 +20,7 @@ import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.Faults.Operation;
@@ -27,6 +29,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
+import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,6 +41,9 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Events that are erased are gone for readers at once, and from the files later. */
 @DisplayName("erasing of events")
@@ -106,14 +112,18 @@ final class ErasingTest {
         return events;
     }
 
-    /** Lets time pass, and all that is due happen. */
     private void carryOut(EventStore store) throws IOException {
+        letTimePass(store);
+        assertThat(store.bucket(0).eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+    }
+
+    /** Lets all that is due happen. */
+    private void letTimePass(EventStore store) throws IOException {
         for (int i = 0; i < 5; i++) {
             nowMillis += HOUR;
             store.bucket(0).requireInPlace();
             assertThat(background.settle(SETTLE_LIMIT)).isTrue();
         }
-        assertThat(store.bucket(0).eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
     }
 
     private static void requireWhole(Device device) throws IOException {
@@ -508,6 +518,183 @@ final class ErasingTest {
         }
         try (EventStore store = open(restore(target, before, /* isAsItWas= */ true))) {
             assertThat(read(store, PERSON)).allMatch(e -> e.payload().startsWith(SECRET));
+        }
+    }
+
+    /** The store was restored, got other events of the same versions, and those were erased. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 5, 9})
+    void restore_followsNoOrderOfAnotherHistory(int otherEvents) throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        String common;
+        String first;
+        List<StoredEvent> events;
+        try (EventStore store = open(disk)) {
+            append(store, 0, 3);
+            common = backUp(disk, target).manifest().id();
+            append(store, 3, 8);
+            events = read(store, PERSON);
+            first = backUp(disk, target).manifest().id();
+        }
+        MemoryDevice second = restore(target, common, /* isAsItWas= */ false);
+        try (EventStore store = open(second)) {
+            append(store, 100, 100 + otherEvents);
+            store.erase(PERSON, 0, Long.MAX_VALUE);
+        }
+        backUp(second, target);
+
+        try (EventStore store = open(restore(target, first, /* isAsItWas= */ false))) {
+            assertThat(read(store, PERSON)).isEqualTo(events);
+        }
+        assertThat(Markers.in(restore(target, common, /* isAsItWas= */ false), SECRET)).isEmpty();
+    }
+
+    @Test
+    void restore_followsTheOrdersOfItsHistory_thoughTheNewestBackupIsOfAnother()
+            throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        String common;
+        String middle;
+        try (EventStore store = open(disk)) {
+            append(store, 0, 3);
+            common = backUp(disk, target).manifest().id();
+            append(store, 3, 6);
+            middle = backUp(disk, target).manifest().id();
+            store.erase(PERSON, 0, 0);
+            backUp(disk, target);
+        }
+        MemoryDevice second = restore(target, common, /* isAsItWas= */ true);
+        try (EventStore store = open(second)) {
+            store.erase(PERSON, 0, 1);
+        }
+        backUp(second, target);
+
+        assertThat(erasedIn(restore(target, middle, /* isAsItWas= */ false))).isEqualTo(1);
+        assertThat(erasedIn(restore(target, common, /* isAsItWas= */ false))).isEqualTo(2);
+    }
+
+    private long erasedIn(Device device) throws IOException {
+        try (EventStore store = open(device)) {
+            return read(store, PERSON).stream().filter(e -> e.name().equals("$erased")).count();
+        }
+    }
+
+    /** Damages the frame of the first segment that has a text, in its header or in its body. */
+    private void damageFrameWith(String text, boolean isInHeader) throws IOException {
+        String file = new SegmentId(0, 0, 0).dataFile();
+        int at = new String(AtomicFile.read(disk, file), ISO_8859_1).indexOf(text);
+        long start = 0;
+        try (StoreFiles files = StoreFiles.open(disk);
+                FrameSearch search =
+                        new FrameSearch(
+                                new SegmentId(0, 0, SegmentId.saltOf(files.meta().storeId())),
+                                disk.openForReading(file))) {
+            for (long next = search.nextValid(0);
+                    next >= 0 && next < at;
+                    next = search.nextValid(next + 8)) {
+                start = next;
+            }
+        }
+        disk.flipBits(file, isInHeader ? start + 30 : at, 4);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void damagedFrame_holdsUpOnlyTheOrderOfItsEvent_untilItIsRepaired(
+            boolean isInHeader, boolean isFromBackup) throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        try (EventStore store = open(disk)) {
+            append(store, 0, 30);
+            backUp(disk, target);
+            damageFrameWith(SECRET + 3, isInHeader);
+            store.erase(PERSON, 0, Long.MAX_VALUE);
+            store.erase(OTHER, 0, 20);
+            letTimePass(store);
+
+            assertThat(store.eraseStatus(OTHER)).isEqualTo(EraseStatus.NOTHING);
+            assertThat(Markers.in(disk, "kept 4y")).as("in the same file").isEmpty();
+            assertThat(Markers.in(disk, SECRET + 4)).isEmpty();
+            EraseStatus status = store.eraseStatus(null);
+            assertThat(status.waiting()).isEqualTo(1);
+            assertThat(status.problem())
+                    .contains("version 3 of stream '" + PERSON + "'")
+                    .contains("0000000000/data.evts at offset ")
+                    .contains("sierradb repair");
+            assertThat(status.withoutNames().problem()).doesNotContain(PERSON.toString());
+
+            store.erase(OTHER, 21, 21);
+            letTimePass(store);
+            assertThat(store.eraseStatus(OTHER)).isEqualTo(EraseStatus.NOTHING);
+        }
+        try (EventStore store = open(disk)) {
+            letTimePass(store);
+            assertThat(store.eraseStatus(null).waiting()).as("after a start").isEqualTo(1);
+        }
+        try (BackupTarget backups = BackupTarget.open(target);
+                StoreFiles files = StoreFiles.open(disk)) {
+            RepairPlan plan =
+                    RepairPlanner.plan(
+                            files,
+                            Optional.of(backups).filter(_ -> isFromBackup),
+                            Optional.of(Instant.now()).filter(_ -> !isFromBackup),
+                            _ -> {});
+            RepairRun.carryOut(files, plan, Instant.now(), _ -> {});
+        }
+        try (EventStore store = open(disk)) {
+            carryOut(store);
+            assertThat(read(store, PERSON))
+                    .hasSize(isFromBackup ? 30 : 29)
+                    .allMatch(e -> e.payload().isEmpty());
+            assertThat(read(store, OTHER)).filteredOn(e -> !e.payload().isEmpty()).hasSize(8);
+        }
+        assertThat(Markers.in(disk, SECRET)).allMatch(file -> file.startsWith("repair-"));
+        requireWhole(disk);
+    }
+
+    /** Fills segments while an event and its order are unconfirmed; returns their partition. */
+    private int carryEventAndOrder(EventStore store) throws IOException {
+        BucketStore bucket = store.bucket(0);
+        int partitionId = store.partitioning().partitionOf(PERSON.defaultPartitionKey());
+        int other = 1 - partitionId;
+        stage(store, PERSON.defaultPartitionKey(), event(PERSON, SECRET, id(1)));
+        stage(store, Erasure.keyOf(partitionId), order());
+        for (int i = 0; bucket.status().segments() < 3; i++) {
+            stage(store, StoreOnDisk.key(other), event(OTHER, "kept " + i, id(10 + i)));
+            bucket.confirm(other, bucket.lastLogIndex(other));
+            background.settle(SETTLE_LIMIT);
+        }
+        return partitionId;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void damagedFrameOfAReplica_holdsUpNoOrderOfAnotherPartition(boolean isInHeader)
+            throws IOException {
+        try (EventStore store = openReplica(OPTIONS.withPartitioning(2, 1))) {
+            int partitionId = carryEventAndOrder(store);
+            damageFrameWith("kept 3", isInHeader);
+            store.bucket(0).confirm(partitionId, 2);
+            carryOut(store);
+
+            assertThat(Markers.in(disk, SECRET)).isEmpty();
+            for (int i : new int[] {2, 4}) {
+                assertThat(Markers.in(disk, "by kept " + i)).isNotEmpty();
+            }
+        }
+    }
+
+    /** No index leads to the frame: it was carried to the next segment. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void damagedCopyOfAnEvent_holdsUpItsOrder(boolean isInHeader) throws IOException {
+        try (EventStore store = openReplica(OPTIONS.withPartitioning(2, 1))) {
+            int partitionId = carryEventAndOrder(store);
+            damageFrameWith(SECRET, isInHeader);
+            store.bucket(0).confirm(partitionId, 2);
+            letTimePass(store);
+
+            assertThat(store.eraseStatus(PERSON).problem())
+                    .contains("copy of an event", "with an empty directory");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.erase.DamagedPart;
 import io.sierra.storage.log.LogFollower;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Checkpoint.Position;
@@ -24,24 +25,43 @@ final class DeadEntries {
     /** Offsets of the entries that are not known to be part of their log, by partition. */
     private final Map<Integer, Set<Long>> offsets = new HashMap<>();
 
+    /** Partitions whose entries do not fit each other here. */
+    private final Set<Integer> withGaps = new HashSet<>();
+
+    private boolean hasDamage;
+
+    /**
+     * Result of a search.
+     *
+     * @param offsets in the file, of dead entries
+     * @param unsure partitions that may have more: damage has taken entries that would tell
+     */
+    record Found(Set<Long> offsets, Set<Integer> unsure) {
+        /** Result in a store that is no replica. */
+        static final Found NOTHING = new Found(Set.of(), Set.of());
+    }
+
     private DeadEntries() {}
 
     /**
-     * File offsets of these entries.
+     * Finds these entries.
      *
      * @param end of the segment
      */
-    static Set<Long> in(BucketFiles files, SegmentId segment, SegmentEnd end) throws IOException {
+    static Found in(BucketFiles files, SegmentId segment, SegmentEnd end) throws IOException {
         DeadEntries entries = new DeadEntries();
         try (FrameSearch search = files.search(segment)) {
             FrameReader frame = search.frame();
-            for (long at = SegmentHeader.LENGTH_BYTES;
-                    at < end.dataEnd();
-                    at = frame.nextFileOffset()) {
-                if (search.look(at) != Verdict.VALID) {
-                    throw search.problemAt(at);
+            long at = SegmentHeader.LENGTH_BYTES;
+            while (at < end.dataEnd()) {
+                Verdict verdict = search.look(at);
+                if (verdict == Verdict.VALID) {
+                    entries.follow(frame);
+                    at = frame.nextFileOffset();
+                } else {
+                    entries.hasDamage = true;
+                    at = DamagedPart.at(search, at, verdict, end.dataEnd()).end();
                 }
-                entries.follow(frame);
             }
         }
         return entries.endAt(end);
@@ -66,6 +86,7 @@ final class DeadEntries {
                 } else {
                     log.jumpBehind(UnconfirmedEntry.of(frame), frame.digest());
                     ofLog.clear(); // entries are lost, so nothing proves what is dead
+                    withGaps.add(frame.partitionId());
                 }
             }
             case DURABLE_END, FILLER, REPLICAS -> {}
@@ -76,16 +97,21 @@ final class DeadEntries {
         return logs.computeIfAbsent(partitionId, LogFollower::new);
     }
 
-    private Set<Long> endAt(SegmentEnd end) {
+    private Found endAt(SegmentEnd end) {
         Set<Long> dead = new HashSet<>();
+        Set<Integer> unsure = new HashSet<>();
         logs.forEach((partitionId, log) -> {
             Set<Long> left = offsets.getOrDefault(partitionId, Set.of());
             Position position = end.of(partitionId);
-            if (position != null && !position.damaged() && log.misfitOf(position) == null) {
+            boolean fits =
+                    position != null && !position.damaged() && log.misfitOf(position) == null;
+            if (hasDamage && (!fits || withGaps.contains(partitionId))) {
+                unsure.add(partitionId);
+            } else if (position != null && fits) {
                 log.endAt(position, entry -> left.remove(entry.fileOffset()));
                 dead.addAll(left);
             }
         });
-        return dead;
+        return new Found(dead, unsure);
     }
 }

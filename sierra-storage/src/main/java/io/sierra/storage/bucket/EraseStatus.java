@@ -15,6 +15,20 @@ public record EraseStatus(
     /** Status of a store in which nothing is to be erased. */
     public static final EraseStatus NOTHING = new EraseStatus(0, 0, 0, null);
 
+    /** Beginning of a problem that names an event. */
+    static final String DAMAGE = "damage keeps in the files ";
+
+    /** The same for somebody who may not know all streams. */
+    public EraseStatus withoutNames() {
+        return problem == null || !problem.startsWith(DAMAGE)
+                ? this
+                : new EraseStatus(
+                        waiting,
+                        segmentsLeft,
+                        oldestMillis,
+                        DAMAGE + "an event, which the log of the server names");
+    }
+
     /** Status of two buckets together. */
     public EraseStatus and(EraseStatus other) {
         return new EraseStatus(

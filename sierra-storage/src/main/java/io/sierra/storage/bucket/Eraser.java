@@ -4,6 +4,7 @@ import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.Features;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.erase.DamagedPart;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.SegmentEraser;
@@ -23,6 +24,7 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +48,9 @@ import org.slf4j.LoggerFactory;
  * it takes the name of the old one             one of them is there, both are whole
  * erased.json notes the erasures               they are gone through again
  * </pre>
+ *
+ * <p>Damage stays as it is in the new file, and holds up only the erasures whose events may be in
+ * it ({@link EraseObstacles}).
  *
  * <p>Only confirmed erasures change files. The methods are for any thread, except where they say
  * otherwise.
@@ -64,7 +70,7 @@ final class Eraser implements AutoCloseable {
      */
     private static final long FAREWELL_MILLIS = 60_000;
 
-    /** Pause after a segment could not be written again. */
+    /** Pause before erasures are tried again that damage holds up. */
     private static final long RETRY_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     private static final int NO_SEGMENT = -1;
@@ -78,11 +84,15 @@ final class Eraser implements AutoCloseable {
     private final Erasures hidden;
 
     private final Erasures confirmed;
+    private final IntFunction<@Nullable String> damage;
     private final BackgroundTask task;
     private final String temporaryPath;
 
     /** Confirmed erasures that are not carried out, by partition and number; under the lock. */
     private final Map<Long, Erasure> waiting = new LinkedHashMap<>();
+
+    /** Those of them that damage holds up, with the reason; under the lock. */
+    private final Map<Long, String> held = new HashMap<>();
 
     /** Those of them that are durable; under the lock. */
     private List<Erasure> durable = List.of();
@@ -101,29 +111,36 @@ final class Eraser implements AutoCloseable {
     /** End of the examined segments when the batch is done. */
     private int examined;
 
-    private @Nullable String firstProblem;
+    private EraseObstacles obstacles;
 
     @Published private volatile long lastLookMillis;
     @Published private volatile long retryMillis = Long.MIN_VALUE;
     @Published private volatile int segmentsLeft;
     @Published private volatile int segmentToEnd = NO_SEGMENT;
     @Published private volatile boolean hasReplaced;
-    @Published private volatile @Nullable String problem;
 
     /** Reason why the open segment cannot end yet. */
     @Published private volatile @Nullable String endProblem;
 
+    /**
+     * Begins without erasures.
+     *
+     * @param damage reason why a partition is out of service, or null
+     */
     Eraser(
             int bucketId,
             BucketFiles files,
             BucketIndex index,
             Erasures hidden,
-            Erasures confirmed) {
+            Erasures confirmed,
+            IntFunction<@Nullable String> damage) {
         this.bucketId = bucketId;
         this.files = files;
         this.index = index;
         this.hidden = hidden;
         this.confirmed = confirmed;
+        this.damage = damage;
+        this.obstacles = new EraseObstacles(files, index, batch, /* isReplicated= */ false);
         this.temporaryPath = SegmentId.bucketDirectory(bucketId) + "/erasing.evts";
         this.task =
                 new BackgroundTask(
@@ -243,7 +260,7 @@ final class Eraser implements AutoCloseable {
         }
         lastLookMillis = now;
         forgetDone(now);
-        return now >= retryMillis && hasDue(now);
+        return hasDue(now);
     }
 
     /**
@@ -281,7 +298,8 @@ final class Eraser implements AutoCloseable {
 
     private boolean isDue(Erasure erasure, long nowMillis) {
         return TimeUnit.NANOSECONDS.toMillis(erasure.timeNanos()) + files.eraseDelayMillis()
-                <= nowMillis;
+                        <= nowMillis
+                && (nowMillis >= retryMillis || !held.containsKey(keyOf(erasure)));
     }
 
     private synchronized void forgetDone(long nowMillis) {
@@ -335,16 +353,17 @@ final class Eraser implements AutoCloseable {
 
     /** Takes all erasures, also those that are not due: each segment is written once for all. */
     private boolean beginBatch() throws IOException {
+        List<Erasure> taken;
         synchronized (this) {
-            batch = durable;
-            durable = List.of();
+            taken = durable.stream().filter(e -> waiting.containsKey(keyOf(e))).toList();
         }
-        if (batch.isEmpty()) {
+        if (taken.isEmpty()) {
             return false;
         }
         ofBatch = new Erasures();
+        obstacles = new EraseObstacles(files, index, taken, isReplicated());
         int last = NO_SEGMENT;
-        for (Erasure erasure : batch) {
+        for (Erasure erasure : taken) {
             ofBatch.add(erasure);
             addSegmentsOf(erasure);
             last = Math.max(last, erasure.segmentNumber());
@@ -357,20 +376,28 @@ final class Eraser implements AutoCloseable {
             examined = Math.max(examined, last + 1);
         }
         segmentsLeft = segments.size();
-        firstProblem = null;
+        synchronized (this) {
+            batch = taken; // not before: after a failed look-up segments would be left out
+            durable = List.of();
+        }
         return true;
     }
 
     private void addSegmentsOf(Erasure erasure) throws IOException {
         StreamKey key = StreamKey.of(erasure.streamId(), erasure.partitionId());
         FoundEvent found = new FoundEvent();
-        long version =
-                index.lastStreamVersionUpTo(key.high(), key.low(), erasure.lastVersion(), found);
-        while (version >= erasure.firstVersion()) {
+        long wanted = erasure.lastVersion();
+        while (wanted >= erasure.firstVersion()) {
+            long version = index.lastStreamVersionUpTo(key.high(), key.low(), wanted, found);
+            String loss = version < wanted ? damage.apply(erasure.partitionId()) : null;
+            if (loss != null) {
+                obstacles.onMissing(erasure, wanted, loss);
+            }
+            if (version < erasure.firstVersion()) {
+                return;
+            }
             segments.add(FrameLocation.segmentNumber(found.location()));
-            version =
-                    index.lastStreamVersionUpTo(
-                            key.high(), key.low(), found.firstInSegment() - 1, found);
+            wanted = found.firstInSegment() - 1;
         }
     }
 
@@ -380,13 +407,19 @@ final class Eraser implements AutoCloseable {
         try {
             SegmentEnd end = SegmentEnd.of(files, segment);
             if (end == null || !end.hasDataEnd()) {
-                noteProblem(
+                passSegment(
+                        segment,
                         files.device().describe(segment.dataFile())
                                 + " has no known end: the next segment is damaged");
                 return false;
             }
-            Set<Long> dead = isReplicated() ? DeadEntries.in(files, segment, end) : Set.of();
-            SegmentEraser eraser = new SegmentEraser(segment, ofBatch::concern, dead::contains);
+            DeadEntries.Found dead =
+                    isReplicated()
+                            ? DeadEntries.in(files, segment, end)
+                            : DeadEntries.Found.NOTHING;
+            SegmentEraser eraser =
+                    new SegmentEraser(segment, ofBatch::concern, dead.offsets()::contains)
+                            .passingDamage();
             boolean isNeeded = eraser.isNeeded(open(segment), end.dataEnd());
             if (isNeeded) {
                 write(eraser, segment, end.dataEnd());
@@ -397,10 +430,27 @@ final class Eraser implements AutoCloseable {
             hasReplaced = true;
             files.device().syncDirectory(segment.directory());
             files.device().syncDirectory(SegmentId.bucketDirectory(bucketId));
+            noteDamage(segment, eraser.damage(), dead.unsure());
             return isNeeded;
         } catch (CorruptSegmentException e) {
-            noteProblem(String.valueOf(e.getMessage()));
+            passSegment(segment, String.valueOf(e.getMessage()));
             return false;
+        }
+    }
+
+    private void passSegment(SegmentId segment, String problem) throws IOException {
+        noteDamage(segment, List.of(DamagedPart.wholeSegment(problem)), Set.of());
+    }
+
+    private void noteDamage(SegmentId segment, List<DamagedPart> parts, Set<Integer> unsure)
+            throws IOException {
+        if (parts.isEmpty()) {
+            return;
+        }
+        obstacles.onDamage(segment, parts);
+        if (isReplicated() && segment.segmentNumber() >= notes().examinedSegments()) {
+            obstacles.onDamageAmongDeadEntries(segment, parts, unsure);
+            examined = Math.min(examined, segment.segmentNumber());
         }
     }
 
@@ -420,35 +470,55 @@ final class Eraser implements AutoCloseable {
         }
     }
 
-    private void noteProblem(String found) {
-        firstProblem = firstProblem == null ? found : firstProblem;
-    }
-
     private DeviceFile open(SegmentId segment) throws IOException {
         return files.device().openForReading(segment.dataFile());
     }
 
     private void endBatch() throws IOException {
         long now = files.clock().millis();
-        if (firstProblem == null) {
-            for (Erasure erasure : batch) {
+        Map<Long, String> reasons = new LinkedHashMap<>();
+        Set<Integer> heldPartitions = new HashSet<>();
+        for (Erasure erasure : batch) {
+            String reason = obstacles.reasonOf(erasure);
+            if (reason != null) {
+                reasons.put(keyOf(erasure), reason);
+                heldPartitions.add(erasure.partitionId());
+            } else if (!heldPartitions.contains(erasure.partitionId())) {
+                // The notes have one number for a partition: a start repeats those behind it.
                 notes().onCarriedOut(erasure.partitionId(), erasure.number());
             }
-            notes().onExamined(examined);
-            notes().save();
-            LOG.info("bucket {}: {} erasures are carried out", bucketId, batch.size());
-            synchronized (this) {
-                batch.forEach(erasure -> waiting.remove(keyOf(erasure)));
-                batch.forEach(erasure -> done.put(erasure, now));
-            }
-        } else {
-            LOG.warn("bucket {}: some events could not be erased yet: {}", bucketId, firstProblem);
-            retryMillis = now + RETRY_MILLIS;
         }
-        problem = firstProblem;
+        notes().onExamined(examined);
+        notes().save();
+        logEnd(reasons.values());
+        retryMillis = now + RETRY_MILLIS;
         segmentToEnd = NO_SEGMENT;
         synchronized (this) {
+            held.clear();
+            held.putAll(reasons);
+            for (Erasure erasure : batch) {
+                if (!held.containsKey(keyOf(erasure))) {
+                    waiting.remove(keyOf(erasure));
+                    done.put(erasure, now);
+                }
+            }
             batch = List.of();
+        }
+    }
+
+    private void logEnd(Collection<String> reasons) {
+        if (batch.size() > reasons.size()) {
+            LOG.info(
+                    "bucket {}: {} erasures are carried out",
+                    bucketId,
+                    batch.size() - reasons.size());
+        }
+        if (!reasons.isEmpty()) {
+            LOG.warn(
+                    "bucket {}: {} erasures wait, since {}",
+                    bucketId,
+                    reasons.size(),
+                    reasons.iterator().next());
         }
     }
 
@@ -458,7 +528,7 @@ final class Eraser implements AutoCloseable {
      * @param streamId whose erasures count; null for all
      */
     EraseStatus status(@Nullable StreamId streamId) {
-        String failure = problem == null ? task.lastError() : problem;
+        String failure = task.lastError();
         failure = failure == null ? endProblem : failure;
         List<Erasure> left;
         synchronized (this) {
@@ -466,6 +536,9 @@ final class Eraser implements AutoCloseable {
                     waiting.values().stream()
                             .filter(e -> streamId == null || e.streamId().equals(streamId))
                             .toList();
+            for (int i = 0; i < left.size() && failure == null && !held.isEmpty(); i++) {
+                failure = held.get(keyOf(left.get(i)));
+            }
         }
         return left.isEmpty()
                 ? EraseStatus.NOTHING

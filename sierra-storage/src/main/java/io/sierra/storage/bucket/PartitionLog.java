@@ -35,6 +35,9 @@ final class PartitionLog {
 
     @Published private volatile @Nullable String damage;
 
+    /** Whether an entry with events was appended, even one that was replaced later. */
+    @Published private volatile boolean hasGotEvents;
+
     /** An empty log, to replay entries. */
     PartitionLog(int partitionId) {
         this(partitionId, _ -> {});
@@ -93,6 +96,11 @@ final class PartitionLog {
         return entries.confirmedIndex() == 0 && damage == null;
     }
 
+    /** Whether it has or had events, confirmed or not. Any thread. */
+    boolean hasEvents() {
+        return hasGotEvents || watermark.end() > 0;
+    }
+
     /** Begins at the confirmed end that a checkpoint holds. */
     void restore(Checkpoint.Position position) {
         entries.moveTo(position);
@@ -121,6 +129,9 @@ final class PartitionLog {
     void append(UnconfirmedEntry entry, int entryDigest) {
         configurations.dropFrom(entry.logIndex());
         entries.take(entry, entryDigest);
+        if (!hasGotEvents && nextSequence() > 0) {
+            hasGotEvents = true;
+        }
     }
 
     /** Drops the unconfirmed entries from an index on: they are not part of the log. */

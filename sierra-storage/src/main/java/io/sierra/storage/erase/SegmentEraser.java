@@ -18,9 +18,13 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a segment into a new file, without what is erased. All frames stay at their offsets, so
@@ -45,6 +49,9 @@ public final class SegmentEraser {
     private final FrameEncoder encoder = new FrameEncoder();
     private ByteBuffer batch = newBatch(BATCH_BYTES);
 
+    /** Damage that was met, by its offset; null if damage is an error. */
+    private @Nullable Map<Long, DamagedPart> damage;
+
     /** Hash of the entries that were written. */
     private long expected;
 
@@ -60,6 +67,17 @@ public final class SegmentEraser {
         this.isDead = isDead;
     }
 
+    /** Copies damaged frames as they are from now on, instead of failing: a repair finds them. */
+    public SegmentEraser passingDamage() {
+        damage = new TreeMap<>();
+        return this;
+    }
+
+    /** Damage that was passed so far; all of it once the file is written, or is not needed. */
+    public List<DamagedPart> damage() {
+        return damage == null ? List.of() : List.copyOf(damage.values());
+    }
+
     private static ByteBuffer newBatch(int lengthBytes) {
         return ByteBuffer.allocateDirect(lengthBytes).order(ByteOrder.LITTLE_ENDIAN);
     }
@@ -73,20 +91,32 @@ public final class SegmentEraser {
     public boolean isNeeded(DeviceFile source, long dataEnd) throws IOException {
         try (FrameSearch search = new FrameSearch(segment, source)) {
             FrameReader frame = search.frame();
-            for (long at = SegmentHeader.LENGTH_BYTES; at < dataEnd; at = frame.nextFileOffset()) {
-                require(search, at);
-                if (changes(frame)) {
+            long at = SegmentHeader.LENGTH_BYTES;
+            while (at < dataEnd) {
+                DamagedPart damaged = look(search, at, dataEnd);
+                if (damaged == null && changes(frame)) {
                     return true;
                 }
+                at = damaged == null ? frame.nextFileOffset() : damaged.end();
             }
             return false;
         }
     }
 
-    private static void require(FrameSearch search, long offset) throws IOException {
-        if (search.look(offset) != Verdict.VALID) {
+    /** Moves to a frame; returns the damage in its place, or null. */
+    private @Nullable DamagedPart look(FrameSearch search, long offset, long dataEnd)
+            throws IOException {
+        Verdict verdict = search.look(offset);
+        if (verdict == Verdict.VALID) {
+            return null;
+        }
+        Map<Long, DamagedPart> passed = damage;
+        if (passed == null) {
             throw search.problemAt(offset);
         }
+        DamagedPart part = DamagedPart.at(search, offset, verdict, dataEnd);
+        passed.put(offset, part);
+        return part;
     }
 
     private boolean changes(FrameReader frame) {
@@ -122,7 +152,7 @@ public final class SegmentEraser {
      * @param dataEnd exclusive end of its frames
      * @param nowNanos time of the erasure, by which backups tell the files apart
      * @param pace asked for again and again
-     * @throws IOException also if a frame is damaged: it has to be repaired first
+     * @throws IOException also if a frame is damaged, and that is not passed
      */
     public void writePacked(
             DeviceFile source,
@@ -168,8 +198,16 @@ public final class SegmentEraser {
             source.read(batch, 0);
             batch.limit(batch.capacity());
             long start = 0;
-            for (long at = SegmentHeader.LENGTH_BYTES; at < dataEnd; at = frame.nextFileOffset()) {
-                require(search, at);
+            long at = SegmentHeader.LENGTH_BYTES;
+            while (at < dataEnd) {
+                DamagedPart damaged = look(search, at, dataEnd);
+                if (damaged != null) {
+                    output.write(batch.flip(), start);
+                    copy(source, damaged, output);
+                    at = damaged.end();
+                    start = at;
+                    continue;
+                }
                 int length = Math.toIntExact(frame.nextFileOffset() - at);
                 if (batch.remaining() < length) {
                     output.write(batch.flip(), start);
@@ -185,9 +223,21 @@ public final class SegmentEraser {
                 } else {
                     batch.put(new byte[(int) (at + length - start) - batch.position()]);
                 }
+                at += length;
             }
             output.write(batch.flip(), start);
         }
+    }
+
+    /** Copies damaged bytes, and leaves the batch empty. */
+    private void copy(DeviceFile source, DamagedPart damaged, Output output) throws IOException {
+        expected = hash(expected, damaged);
+        for (long at = damaged.start(); at < damaged.end(); at += batch.capacity()) {
+            batch.clear().limit((int) Math.min(batch.capacity(), damaged.end() - at));
+            source.read(batch, at);
+            output.write(batch.flip(), at);
+        }
+        batch.clear();
     }
 
     /** Puts a frame, or what takes its place; returns where its contents end in the batch. */
@@ -232,12 +282,27 @@ public final class SegmentEraser {
         long hash = 1;
         try (FrameSearch search = new FrameSearch(segment, file)) {
             FrameReader frame = search.frame();
-            for (long at = SegmentHeader.LENGTH_BYTES; at < dataEnd; at = frame.nextFileOffset()) {
-                require(search, at);
-                hash = hash(hash, frame);
+            long at = SegmentHeader.LENGTH_BYTES;
+            while (at < dataEnd) {
+                Verdict verdict = search.look(at);
+                if (verdict == Verdict.VALID) {
+                    hash = hash(hash, frame);
+                    at = frame.nextFileOffset();
+                } else {
+                    DamagedPart copied = damage == null ? null : damage.get(at);
+                    if (copied == null) {
+                        throw search.problemAt(at);
+                    }
+                    hash = hash(hash, copied);
+                    at = copied.end();
+                }
             }
         }
         return hash;
+    }
+
+    private static long hash(long before, DamagedPart damaged) {
+        return (before * HASH_FACTOR + damaged.start()) * HASH_FACTOR + damaged.end();
     }
 
     private static long hash(long before, FrameReader frame) {

@@ -1,0 +1,126 @@
+package io.sierra.storage.bucket;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.sierra.storage.erase.DamagedPart;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the erasures of a batch that damage keeps from being carried out: bytes that do not verify
+ * may still show what was in them. All others go on. For one thread.
+ */
+final class EraseObstacles {
+    /** Longest damage that is searched for ids of streams; longer one may have any. */
+    private static final int MAX_SEARCHED_BYTES = 64 << 10;
+
+    private static final String REMEDY_ALONE =
+            "Stop the server and run `sierradb repair`, with --from a backup or with --accept-loss";
+    private static final String REMEDY_IN_CLUSTER =
+            "Start this node with an empty directory while the others are up";
+
+    private final BucketFiles files;
+    private final BucketIndex index;
+    private final List<Erasure> batch;
+    private final String remedy;
+    private final Map<Erasure, String> reasons = new HashMap<>();
+
+    EraseObstacles(
+            BucketFiles files, BucketIndex index, List<Erasure> batch, boolean isReplicated) {
+        this.files = files;
+        this.index = index;
+        this.batch = batch;
+        this.remedy = isReplicated ? REMEDY_IN_CLUSTER : REMEDY_ALONE;
+    }
+
+    /** Reason why an erasure has to wait, and what to do about it; null if it need not. */
+    @Nullable String reasonOf(Erasure erasure) {
+        return reasons.get(erasure);
+    }
+
+    /** Notes an event that damage has taken out of the indexes. */
+    void onMissing(Erasure erasure, long version, String problem) {
+        hold(erasure, "version " + version, problem);
+    }
+
+    private void hold(Erasure erasure, String what, String problem) {
+        reasons.putIfAbsent(
+                erasure,
+                "%s%s of stream '%s': %s. %s (docs/damage.md)"
+                        .formatted(EraseStatus.DAMAGE, what, erasure.streamId(), problem, remedy));
+    }
+
+    /** Notes the erasures that have an event in the damaged parts of a segment. */
+    void onDamage(SegmentId segment, List<DamagedPart> damage) throws IOException {
+        for (Erasure erasure : batch) {
+            if (!reasons.containsKey(erasure)) {
+                findEventIn(segment.segmentNumber(), damage, erasure);
+            }
+        }
+    }
+
+    private void findEventIn(int segmentNumber, List<DamagedPart> damage, Erasure erasure)
+            throws IOException {
+        StreamKey key = StreamKey.of(erasure.streamId(), erasure.partitionId());
+        FoundEvent found = new FoundEvent();
+        long version =
+                index.lastStreamVersionUpTo(key.high(), key.low(), erasure.lastVersion(), found);
+        while (version >= erasure.firstVersion()) {
+            boolean isThere = FrameLocation.segmentNumber(found.location()) == segmentNumber;
+            for (DamagedPart part : isThere ? damage : List.<DamagedPart>of()) {
+                if (part.covers(FrameLocation.fileOffset(found.location()))) {
+                    hold(erasure, "version " + version, part.problem());
+                    return;
+                }
+            }
+            long before = (isThere ? version : found.firstInSegment()) - 1;
+            version = index.lastStreamVersionUpTo(key.high(), key.low(), before, found);
+        }
+    }
+
+    /**
+     * Notes the erasures of whose events a damaged segment may have copies to which no index leads,
+     * see {@link DeadEntries}.
+     *
+     * @param unsure partitions whose dead entries are not all known
+     */
+    void onDamageAmongDeadEntries(SegmentId segment, List<DamagedPart> damage, Set<Integer> unsure)
+            throws IOException {
+        for (DamagedPart part : damage) {
+            boolean isOfAny = part.partitionId() == DamagedPart.UNKNOWN;
+            String bytes = isOfAny ? bytesOf(segment, part) : "";
+            for (Erasure erasure : batch) {
+                if (erasure.partitionId() == part.partitionId()
+                        || unsure.contains(erasure.partitionId())
+                        || bytes == null
+                        || bytes.contains(new String(erasure.streamId().utf8(), ISO_8859_1))) {
+                    hold(erasure, "a possible copy of an event", part.problem());
+                }
+            }
+        }
+    }
+
+    /** One character for each byte; null if there are too many. */
+    private @Nullable String bytesOf(SegmentId segment, DamagedPart part) throws IOException {
+        if (part.end() - part.start() > MAX_SEARCHED_BYTES) {
+            return null;
+        }
+        ByteBuffer bytes = ByteBuffer.allocate((int) (part.end() - part.start()));
+        try (DeviceFile file = files.device().openForReading(segment.dataFile())) {
+            file.read(bytes, part.start());
+        }
+        return new String(bytes.array(), ISO_8859_1);
+    }
+}
