@@ -14,7 +14,6 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.partition.Times;
 import io.sierra.cluster.remote.KnownPartitions;
-import io.sierra.cluster.remote.LeftCopies;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
@@ -34,7 +33,6 @@ import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -116,6 +114,8 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     private final AppendRouter router;
     private final LatestEnds latestEnds;
     private final SnapshotCoordinator cuts;
+    private final ClusterErasures erasures;
+    private final ReadBarrier barrier;
     private final Heartbeats signs;
     private final ClusterConnectivity connectivity;
     private final PeerLags lags = new PeerLags(Terms.MAX_NODES);
@@ -141,8 +141,6 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     private Map<Integer, List<Member>> targets = Map.of();
     private Map<Integer, Long> fullNodes = Map.of();
     private int ticks;
-    private final LeftCopies leftCopies;
-    private final AtomicBoolean isFollowingErasures = new AtomicBoolean();
 
     /** Nodes that decide about a partition. */
     private SortedSet<Integer> allVoters = Collections.emptySortedSet();
@@ -233,7 +231,6 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         this.table = table;
         this.remote = remote;
         this.known = remote.known();
-        this.leftCopies = new LeftCopies(store, remote);
         this.onBatch = onBatch;
         this.looks =
                 Executors.newSingleThreadScheduledExecutor(
@@ -295,6 +292,8 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                         transport::send,
                         this::nodesThatAreUp,
                         latestEnds::find);
+        this.erasures = new ClusterErasures(store, remote, latestEnds::find, this::stallOf);
+        this.barrier = new ReadBarrier(remote, shown);
         this.signs =
                 new Heartbeats(
                         Terms.MAX_NODES,
@@ -626,27 +625,13 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                         .forEach(id -> latestEnds.find(id, (_, _) -> {}));
             }
             if (ticks % TICKS_PER_ERASURES == FIRST_TICK_OF_ERASURES) {
-                followErasures();
+                erasures.followLeftCopies();
             }
             if (ticks % TICKS_PER_HELLO == 0) {
                 announce();
             }
         } catch (RuntimeException e) {
             LOG.error("a look at the cluster failed", e); // the executor would end the ticks
-        }
-    }
-
-    /** Asks others for erasures, on a thread that may wait. */
-    private void followErasures() {
-        if (store.features().contains(Features.ERASURES)
-                && isFollowingErasures.compareAndSet(false, true)) {
-            Thread.startVirtualThread(() -> {
-                try {
-                    leftCopies.followErasures();
-                } finally {
-                    isFollowingErasures.set(false);
-                }
-            });
         }
     }
 
@@ -859,26 +844,26 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
 
     @Override
     public List<NodeErasures> erasures(@Nullable StreamId streamId) {
-        List<NodeErasures> all = new ArrayList<>();
-        for (ClusterStatus.Member node : nodes.members()) {
-            try {
-                // This node has heard of all orders then, and others say if they have not.
-                List<Long> ends = cuts.findOneByOne().ends();
-                EraseStatus status =
-                        node.index() == options.nodeIndex()
-                                ? store.eraseStatus(streamId)
-                                : remote.erasuresOn(node.index(), ends, streamId);
-                all.add(new NodeErasures(node.index(), status, /* problem= */ ""));
-            } catch (IOException e) {
-                all.add(new NodeErasures(node.index(), null, String.valueOf(e.getMessage())));
-            }
-        }
-        return all;
+        return erasures.on(
+                nodes.members().stream().map(ClusterStatus.Member::index).toList(), streamId);
     }
 
     @Override
     public void findLatestEnd(int partitionId, LatestEnd receiver) {
         latestEnds.find(partitionId, receiver);
+    }
+
+    @Override
+    public void showEverywhere(int partitionId, long end) {
+        barrier.showOn(
+                nodesThatAreUp().stream().filter(node -> node != options.nodeIndex()).toList(),
+                partitionId,
+                end);
+    }
+
+    @Override
+    public void onShow(IntConsumer follower) {
+        barrier.onShow(follower);
     }
 
     @Override

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -190,6 +191,16 @@ public final class LocalNode implements Node {
     @Override
     public void findLatestEnd(int partitionId, LatestEnd receiver) {
         writers.findLatestEnd(partitionId, receiver);
+    }
+
+    @Override
+    public void showEverywhere(int partitionId, long end) {
+        writers.showEverywhere(partitionId, end);
+    }
+
+    @Override
+    public void onShow(IntConsumer follower) {
+        writers.onShow(follower);
     }
 
     @Override

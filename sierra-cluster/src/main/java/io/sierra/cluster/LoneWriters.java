@@ -108,7 +108,11 @@ final class LoneWriters implements Writers {
 
     @Override
     public List<NodeErasures> erasures(@Nullable StreamId streamId) {
-        return List.of(new NodeErasures(0, store.eraseStatus(streamId), /* problem= */ ""));
+        try {
+            return List.of(new NodeErasures(0, OwnErasures.of(store, streamId), /* problem= */ ""));
+        } catch (IOException e) {
+            return List.of(NodeErasures.unknown(0, e));
+        }
     }
 
     @Override

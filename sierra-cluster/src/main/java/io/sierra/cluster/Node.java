@@ -11,6 +11,7 @@ import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** One node of the event store, as its front end sees it. */
@@ -61,6 +62,21 @@ public interface Node extends AutoCloseable {
     default void findLatestEnd(int partitionId, LatestEnd receiver) {
         receiver.found(reader().watermark(partitionId), null);
     }
+
+    /**
+     * Blocks until readers on all other nodes see a partition up to an end that is confirmed. Nodes
+     * that are down, silent for a second or of an older release are left out.
+     *
+     * @param end exclusive
+     */
+    default void showEverywhere(int partitionId, long end) {}
+
+    /**
+     * Sets who has to catch up with a partition before another node's {@link #showEverywhere} ends.
+     *
+     * @param follower takes the id of the partition; may block
+     */
+    default void onShow(IntConsumer follower) {}
 
     /**
      * Finds the ends of all partitions, on any node, for a backup. Blocks.

@@ -9,6 +9,7 @@ import io.sierra.storage.agent.AppendRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Write path of a node: alone, or together with other nodes. Any thread. */
@@ -24,6 +25,12 @@ interface Writers extends AutoCloseable {
 
     /** See {@link Node#findLatestEnd}. */
     void findLatestEnd(int partitionId, LatestEnd receiver);
+
+    /** See {@link Node#showEverywhere}. */
+    default void showEverywhere(int partitionId, long end) {}
+
+    /** See {@link Node#onShow}. */
+    default void onShow(IntConsumer follower) {}
 
     /** See {@link Node#cut}. */
     ConsistentSnapshot cut() throws IOException;

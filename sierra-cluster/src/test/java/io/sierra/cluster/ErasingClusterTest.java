@@ -5,10 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.Markers;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -18,6 +24,8 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,11 +41,16 @@ final class ErasingClusterTest {
     @TempDir Path directory;
 
     private static void append(LocalNode node, String payload) throws Exception {
+        append(node, payload, /* id= */ null);
+    }
+
+    private static void append(LocalNode node, String payload, @Nullable EventId id)
+            throws Exception {
         NewEvent event =
                 new NewEvent(
                         CUSTOMER,
                         "Moved".getBytes(UTF_8),
-                        null,
+                        id,
                         new ExpectedVersion.Any(),
                         NewEvent.NOW,
                         new byte[0],
@@ -92,24 +105,156 @@ final class ErasingClusterTest {
         return found;
     }
 
+    /** Gives all nodes the secret, and then takes its partition from one of them. */
+    private void leaveAnOldCopy(TestCluster cluster) throws Exception {
+        for (int i = 0; i < 10; i++) {
+            append(cluster.node(i % NODES), SECRET + i);
+        }
+        for (int i = 0; i < NODES; i++) {
+            int node = i;
+            TestCluster.await("it has a copy", () -> !filesWithSecret(node).isEmpty());
+        }
+        cluster.copies = NODES - 1;
+        for (int i = 0; i < NODES; i++) {
+            cluster.stop(i);
+            cluster.start(i);
+        }
+        TestCluster.await("a node has an old copy", () -> hasLeft(cluster));
+    }
+
+    @Test
+    void nodeThatKeepsThePartitionNoMore_isNeverSaidToBeDone_whileItHasTheSecret()
+            throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            cluster.startAll(); // files stay as they are for an hour
+            leaveAnOldCopy(cluster);
+
+            eraseAll(cluster.node(0));
+
+            for (int i = 0; i < NODES; i++) {
+                LocalNode asked = cluster.node(i);
+                TestCluster.await(
+                        "all nodes have heard of the order",
+                        () -> {
+                            List<Integer> waiting = waiting(asked);
+                            assertThat(waiting).doesNotContain(0);
+                            return waiting.equals(List.of(1, 1, 1));
+                        });
+            }
+        }
+    }
+
+    /** Orders that wait on each node; -1 where that is not known. */
+    private static List<Integer> waiting(LocalNode asked) {
+        return asked.erasures(CUSTOMER).stream()
+                .map(NodeErasures::status)
+                .map(status -> status == null ? -1 : status.waiting())
+                .toList();
+    }
+
+    /** Starts a cluster whose last node has the secret, and no room for anything else. */
+    private static void fillLastNode(TestCluster cluster, MemoryDevice disk) throws Exception {
+        cluster.store = cluster.store.withPartitioning(2, 1).withSegmentSizeBytes(1 << 20);
+        cluster.start(0);
+        cluster.start(1);
+        LocalNode full = cluster.start(2, disk);
+        append(full, SECRET, idOfAnotherPartition(full)); // answered when its own copy has it
+        TestCluster.await(
+                "all nodes vote",
+                () ->
+                        Objects.requireNonNull(full.clusterStatus()).partitions().stream()
+                                .allMatch(partition -> partition.voters().size() == NODES));
+        disk.setUsableBytes(0);
+        while (full.stall().isEmpty()) {
+            append(cluster.node(0), "x".repeat(20_000));
+        }
+    }
+
+    @Test
+    void nodeWithAFullDisk_doesNotSayOfItselfThatItIsDone() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            cluster.store = cluster.store.withEraseDelayMillis(0);
+            MemoryDevice disk = new MemoryDevice();
+            fillLastNode(cluster, disk);
+
+            eraseAll(cluster.node(0));
+
+            for (int i = 0; i < NODES; i++) {
+                assertThat(cluster.node(i).erasures(CUSTOMER).getLast().status()).isNull();
+            }
+            assertThat(cluster.node(2).erasures(null).getLast().problem())
+                    .contains("is not complete there");
+            disk.setUsableBytes(Long.MAX_VALUE);
+            TestCluster.await("all are done", () -> countDone(cluster.node(2)) == NODES);
+            assertThat(Markers.in(disk, SECRET)).isEmpty();
+        }
+    }
+
+    @Test
+    void nodeWithAFullDisk_showsNoErasedEvent_whateverItsId() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            fillLastNode(cluster, new MemoryDevice());
+            LocalNode eraser = cluster.node(0);
+            int partitionId = eraser.partitioning().partitionOf(CUSTOMER.defaultPartitionKey());
+
+            eraseAll(eraser);
+            eraser.showEverywhere(partitionId, eraser.reader().watermark(partitionId));
+
+            EventReader reader = cluster.node(2).reader();
+            TestCluster.await( // soon, if a busy machine has kept the node silent
+                    "it knows the end",
+                    () -> reader.watermark(partitionId) == eraser.reader().watermark(partitionId));
+            List<Boolean> erased = new ArrayList<>();
+            var _ = reader.get(idOfAnotherPartition(eraser), e -> erased.add(e.isErased()));
+            assertThat(erased).containsExactly(true);
+        }
+    }
+
+    /** An id that a client has chosen, and that does not lead to the customer's partition. */
+    private static EventId idOfAnotherPartition(LocalNode node) {
+        int partitionId = node.partitioning().partitionOf(CUSTOMER.defaultPartitionKey());
+        return LongStream.range(0, 100)
+                .mapToObj(bits -> new EventId(1, bits << 46))
+                .filter(id -> node.partitioning().partitionNamedBy(id) != partitionId)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** The order is behind the damage, where a start does not read on. */
+    @Test
+    void loneNode_withAPartitionOutOfService_doesNotSayThatItIsDone() throws Exception {
+        NodeOptions options =
+                NodeOptions.in(directory)
+                        .withStore(
+                                StoreOptions.defaults()
+                                        .withPartitioning(8, 1)
+                                        .withSegmentSizeBytes(1 << 20));
+        StreamId other = StreamId.of("größe");
+        try (LocalNode node = LocalNode.open(options)) {
+            append(node, SECRET);
+            eraseAll(node);
+            TestCluster.append(node, other.toString(), new ExpectedVersion.Any(), /* id= */ null);
+        }
+        Path file = directory.resolve("buckets/00000/segments/0000000000/data.evts");
+        Files.writeString(
+                file, Files.readString(file, ISO_8859_1).replace("lives", "lived"), ISO_8859_1);
+
+        try (LocalNode node = LocalNode.open(options)) {
+            for (NodeErasures told :
+                    List.of(node.erasures(CUSTOMER).getFirst(), node.erasures(null).getFirst())) {
+                assertThat(told.status()).isNull();
+                assertThat(told.problem()).contains("data.evts at offset ", "sierradb verify");
+            }
+            assertThat(node.erasures(other).getFirst().status()).isEqualTo(EraseStatus.NOTHING);
+        }
+    }
+
     @Test
     void secret_leavesAllNodes_alsoThoseThatKeepThePartitionNoMore() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
             cluster.store = cluster.store.withEraseDelayMillis(0);
             cluster.startAll();
-            for (int i = 0; i < 10; i++) {
-                append(cluster.node(i % NODES), SECRET + i);
-            }
-            for (int i = 0; i < NODES; i++) {
-                int node = i;
-                TestCluster.await("it has a copy", () -> !filesWithSecret(node).isEmpty());
-            }
-            cluster.copies = NODES - 1;
-            for (int i = 0; i < NODES; i++) {
-                cluster.stop(i);
-                cluster.start(i);
-            }
-            TestCluster.await("a node has an old copy", () -> hasLeft(cluster));
+            leaveAnOldCopy(cluster);
 
             eraseAll(cluster.node(0));
 

@@ -11,6 +11,8 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -86,6 +88,11 @@ final class TestCluster implements AutoCloseable {
     }
 
     LocalNode start(int index) throws IOException {
+        return start(index, FileDevice.open(options(index).directory()));
+    }
+
+    /** Starts a node on a device of its own, which is closed with it. */
+    LocalNode start(int index, Device device) throws IOException {
         String[] address = addresses.get(index).split(":", -1);
         ClusterOptions cluster =
                 new ClusterOptions(
@@ -100,7 +107,7 @@ final class TestCluster implements AutoCloseable {
                         "127.0.0.1:" + (9090 + index),
                         "test",
                         Duration.ofSeconds(10));
-        LocalNode node = LocalNode.open(options(index).withCluster(cluster));
+        LocalNode node = LocalNode.open(options(index).withCluster(cluster), device);
         set(index, node);
         return node;
     }

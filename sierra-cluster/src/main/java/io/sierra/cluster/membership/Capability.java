@@ -7,7 +7,8 @@ public enum Capability {
     LONG_IDS(Protocol.WITH_FEATURES, "stream ids of more than 64 bytes"),
     CHECKS(Protocol.WITH_CHECKS, "ECHECK"),
     ERASURES(Protocol.WITH_CHECKS, "EERASE"),
-    ERASE_STATUS(Protocol.WITH_CHECKS, "EERASED");
+    ERASE_STATUS(Protocol.WITH_CHECKS, "EERASED"),
+    SHOW(Protocol.WITH_SHOW, "the immediate effect of EERASE and ACL SETUSER on all nodes");
 
     private final int protocol;
     private final String title;

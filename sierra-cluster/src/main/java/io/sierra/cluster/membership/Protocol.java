@@ -15,6 +15,7 @@ import java.util.Set;
  *       3 stores list their features, and nodes work with those that know them
  *       4 appends may have conditions on other streams; events can be erased
  *       5 nodes propose a feature before they use it, and tell their addresses for TLS
+ *         replies to erasures and to changes of users wait for all nodes
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
@@ -43,6 +44,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version in which nodes tell which features are only proposed. */
     static final int WITH_PROPOSALS = 5;
+
+    /** First version in which a node can have the others show a partition up to an end. */
+    static final int WITH_SHOW = 5;
 
     /** Protocol of this program. */
     public static final Protocol OWN = new Protocol(5, 1);

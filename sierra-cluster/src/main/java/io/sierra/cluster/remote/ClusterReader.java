@@ -227,8 +227,18 @@ final class ClusterReader implements EventReader {
         }
         IOException notServed = null;
         try {
-            if (store.get(id, hint, visitor)) {
-                return true;
+            // A copy that lags may not know that the event is erased, and its id need not name it.
+            int[] lagging = {-1};
+            boolean isHere =
+                    store.get(
+                            id,
+                            hint,
+                            event -> {
+                                lagging[0] = isNear(event.partitionId()) ? -1 : event.partitionId();
+                                return lagging[0] < 0 && visitor.onEvent(event);
+                            });
+            if (isHere) {
+                return lagging[0] < 0 || find(id, List.of(wholeOf(lagging[0])), visitor);
             }
         } catch (PartitionLoadingException | PartitionFailedException e) {
             notServed = e; // it may be elsewhere

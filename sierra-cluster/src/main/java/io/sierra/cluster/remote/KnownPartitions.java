@@ -79,7 +79,7 @@ public final class KnownPartitions {
     }
 
     /** Whether this node has confirmed events that the others have gone on without. */
-    boolean isInConflict(int partitionId) {
+    public boolean isInConflict(int partitionId) {
         return table.viewOf(partitionId).conflict() != null;
     }
 

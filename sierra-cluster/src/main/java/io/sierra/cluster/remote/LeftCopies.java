@@ -1,12 +1,16 @@
 package io.sierra.cluster.remote;
 
 import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLongArray;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,23 +25,33 @@ public final class LeftCopies {
     private final KnownPartitions known;
     private final EventReader reader;
 
+    /** Number of the first order that this process has not followed, by partition id. */
+    private final AtomicLongArray followed;
+
     /** Copies in this store, of partitions that others are asked about. */
     public LeftCopies(EventStore store, RemotePartitions remote) {
         this.store = store;
         this.known = remote.known();
         this.reader = remote.reader().withoutRetries();
+        this.followed = new AtomicLongArray(store.partitioning().partitionCount());
+    }
+
+    /** Whether the store has events of a partition, confirmed or not. */
+    public boolean has(int partitionId) {
+        return bucketOf(partitionId).state() instanceof Bucket.Open(BucketStore open)
+                && open.hasEvents(partitionId);
+    }
+
+    private Bucket bucketOf(int partitionId) {
+        return store.buckets().get(store.partitioning().bucketOf(partitionId));
     }
 
     /** Has erasures carried out that are new. Waits for other nodes. */
     public void followErasures() {
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
-            Bucket bucket = store.buckets().get(store.partitioning().bucketOf(id));
-            if (bucket.state() instanceof Bucket.Open(BucketStore open)
-                    && open.watermark(id).end() > 0
-                    && known.isKnown(id)
-                    && !known.isHere(id)) {
+            if (has(id) && known.isKnown(id) && !known.isHere(id)) {
                 try {
-                    followErasures(id, open);
+                    followErasures(id, reader.watermark(id));
                 } catch (IOException e) {
                     LOG.debug("the erasures of partition {} are not known: {}", id, e.toString());
                 }
@@ -45,27 +59,47 @@ public final class LeftCopies {
         }
     }
 
-    private void followErasures(int partitionId, BucketStore bucket) throws IOException {
+    /**
+     * The same for one partition that the store {@link #has}.
+     *
+     * @param end exclusive, of the confirmed sequences among which orders are looked for
+     * @throws IOException if there may be orders before that which are not followed
+     */
+    public void followErasures(int partitionId, long end) throws IOException {
+        BucketStore bucket = bucketOf(partitionId).store();
+        long first = Math.max(followed.get(partitionId), bucket.nextErasure(partitionId));
+        // Files must not change before the store lists the feature, of which other nodes tell.
+        boolean mayFollow = store.features().contains(Features.ERASURES);
+        AtomicBoolean isAny = new AtomicBoolean();
         var _ =
                 reader.scanStream(
                         Erasure.STREAM,
                         Erasure.keyOf(partitionId),
-                        new ScanRange(
-                                bucket.nextErasure(partitionId),
-                                Long.MAX_VALUE,
-                                /* isBackwards= */ false),
+                        new ScanRange(first, Long.MAX_VALUE, /* isBackwards= */ false),
                         Long.MAX_VALUE,
-                        reader.watermark(partitionId),
+                        end,
                         event -> {
-                            byte[] payload = new byte[event.payloadLengthBytes()];
-                            event.copyPayload(payload, 0);
-                            bucket.follow(
-                                    partitionId,
-                                    event.streamVersion(),
-                                    event.timestampNanos(),
-                                    payload,
-                                    known.commonEnd(partitionId, Long.MAX_VALUE));
-                            return true;
+                            if (mayFollow) {
+                                follow(event, bucket);
+                            }
+                            isAny.set(true);
+                            return mayFollow;
                         });
+        if (isAny.get() && !mayFollow) {
+            throw new IOException("it has not heard of the first order yet");
+        }
+    }
+
+    private void follow(EventView order, BucketStore bucket) {
+        int partitionId = order.partitionId();
+        byte[] payload = new byte[order.payloadLengthBytes()];
+        order.copyPayload(payload, 0);
+        bucket.follow(
+                partitionId,
+                order.streamVersion(),
+                order.timestampNanos(),
+                payload,
+                known.commonEnd(partitionId, Long.MAX_VALUE));
+        followed.accumulateAndGet(partitionId, order.streamVersion() + 1, Math::max);
     }
 }

@@ -26,6 +26,7 @@ sealed interface Question {
     int LIST_STREAMS = 8;
     int COUNT_EVENTS = 9;
     int ERASURES = 10;
+    int SHOW = 15;
 
     /**
      * Partitions that are read. The node that is asked has to know each of them up to its end here,
@@ -113,8 +114,22 @@ sealed interface Question {
         }
     }
 
+    /** A request to let readers see a partition up to its end here; the answer says no more. */
+    record Show(Part part) implements Question {
+        @Override
+        public List<Part> parts() {
+            return List.of(part);
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.SHOW;
+        }
+    }
+
     default void write(MessageWriter out) {
         switch (this) {
+            case Show(Part part) -> write(out.code(SHOW), part);
             case ScanStream scan -> {
                 write(out.code(SCAN_STREAM), scan.part);
                 out.streamId(scan.streamId).partitionKey(scan.key);
@@ -218,6 +233,7 @@ sealed interface Question {
                 yield new Erasures(
                         parts(in), streamId.length == 0 ? null : StreamId.ofUtf8(streamId));
             }
+            case SHOW -> new Show(part(in));
             default -> throw MessageReader.unknown("question", code);
         };
     }

@@ -1,6 +1,8 @@
 package io.sierra.cluster.remote;
 
 import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.remote.RemotePartitions.ErasuresHere;
+import io.sierra.cluster.remote.RemotePartitions.ShowHere;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.Sender;
@@ -13,7 +15,11 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -24,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers reads of other nodes from this node's store, with threads of its own. It never asks other
- * nodes itself.
+ * Answers reads of other nodes from this node's store, with threads of its own. These never ask
+ * other nodes.
  */
 final class ReadService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadService.class);
@@ -48,10 +54,15 @@ final class ReadService implements AutoCloseable {
 
     private final EventReader store;
     private final IntFunction<@Nullable Failure> failures;
-    private final Function<@Nullable StreamId, EraseStatus> erasures;
     private final Sender sender;
     private final int partitionCount;
     private final ThreadPoolExecutor threads;
+
+    /** Threads of questions whose answers wait for other nodes, and must not hold up reads. */
+    private final ExecutorService waiting = Executors.newVirtualThreadPerTaskExecutor();
+
+    private volatile ErasuresHere erasures;
+    private volatile ShowHere show = (_, _) -> {};
 
     /**
      * Answers from this store.
@@ -67,7 +78,7 @@ final class ReadService implements AutoCloseable {
             Sender sender) {
         this.store = store;
         this.failures = failures;
-        this.erasures = erasures;
+        this.erasures = (_, streamId) -> erasures.apply(streamId);
         this.partitionCount = partitionCount;
         this.sender = sender;
         this.threads =
@@ -79,6 +90,14 @@ final class ReadService implements AutoCloseable {
                         new ArrayBlockingQueue<>(MAX_WAITING),
                         Thread.ofPlatform().daemon().name("sierra-remote-read-", 0).factory());
         this.threads.allowCoreThreadTimeOut(true);
+    }
+
+    void answerErasuresBy(ErasuresHere newErasures) {
+        erasures = newErasures;
+    }
+
+    void showBy(ShowHere newShow) {
+        show = newShow;
     }
 
     /** Takes the question of a node, which follows the kind of the message. Never blocks. */
@@ -103,6 +122,10 @@ final class ReadService implements AutoCloseable {
             send(node, notHere(number, e.toString()));
             return;
         }
+        if (question instanceof Question.Erasures || question instanceof Question.Show) {
+            answerLater(node, number, question);
+            return;
+        }
         MessageWriter out;
         try {
             out = answerTo(question, number);
@@ -114,6 +137,37 @@ final class ReadService implements AutoCloseable {
             out = notHere(number, e.toString());
         }
         send(node, out);
+    }
+
+    private void answerLater(int node, long number, Question question) {
+        try {
+            waiting.execute(() -> send(node, answerAfterWaiting(question, number)));
+        } catch (RejectedExecutionException _) {
+            send(node, notHere(number, "it is about to stop"));
+        }
+    }
+
+    /** Answers a question of this node, as another one would. */
+    Answer answerHere(Question.Erasures question) {
+        MessageReader in =
+                new MessageReader(answerAfterWaiting(question, /* number= */ 0).toBytes());
+        var _ = in.code();
+        var _ = in.int64();
+        return Answer.read(in);
+    }
+
+    /** Answers a question whose partitions need not be complete here. */
+    private MessageWriter answerAfterWaiting(Question question, long number) {
+        MessageWriter out = begin(number).code(Answer.FOUND);
+        try {
+            Answer.endFound(out, look(question, out));
+            return out;
+        } catch (IOException e) {
+            return notHere(number, String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            LOG.warn("a question has no answer: {}", question, e);
+            return notHere(number, e.toString());
+        }
     }
 
     /** Sends an answer; if it gets lost the node asks again. */
@@ -200,8 +254,14 @@ final class ReadService implements AutoCloseable {
                     asNumber(store.hasStream(find.streamId(), endsOf(find.parts())));
             case Question.ListStreams list -> listStreams(list, out);
             case Question.CountEvents count -> countEvents(count, out);
-            case Question.Erasures(_, var streamId) -> {
-                EraseStatusCodec.write(erasures.apply(streamId), out);
+            case Question.Show(Question.Part part) -> {
+                show.upTo(part.partitionId(), part.end());
+                yield 0;
+            }
+            case Question.Erasures(var parts, var streamId) -> {
+                Map<Integer, Long> ends = new TreeMap<>();
+                parts.forEach(part -> ends.put(part.partitionId(), part.end()));
+                EraseStatusCodec.write(erasures.status(ends, streamId), out);
                 yield 0;
             }
         };
@@ -251,8 +311,10 @@ final class ReadService implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdown();
+        waiting.shutdown();
         try {
             var _ = threads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+            var _ = waiting.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }

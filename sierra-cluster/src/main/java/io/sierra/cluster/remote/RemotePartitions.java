@@ -14,6 +14,7 @@ import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -33,6 +34,7 @@ public final class RemotePartitions implements AutoCloseable {
     /** Longest wait for a copy that lags a little. */
     private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private final int ownNode;
     private final Partitioning partitioning;
     private final KnownPartitions known;
     private final Releases releases = new Releases();
@@ -58,13 +60,32 @@ public final class RemotePartitions implements AutoCloseable {
         default void onLeftOut(int partitionId, long configurationIndex) {}
     }
 
+    /** Tells how far this node has carried out erasures. May wait for other nodes. */
+    @FunctionalInterface
+    public interface ErasuresHere {
+        /**
+         * Status of the erasures of a stream, or of all.
+         *
+         * @param ends exclusive, by id of the partitions whose voter this node is said to be
+         * @throws IOException if it may not have heard of all orders; the message says why
+         */
+        EraseStatus status(Map<Integer, Long> ends, @Nullable StreamId streamId) throws IOException;
+    }
+
+    /** Lets readers of this node see more, for another node. */
+    @FunctionalInterface
+    public interface ShowHere {
+        /** Blocks until they see a partition up to this exclusive end, which is confirmed. */
+        void upTo(int partitionId, long end);
+    }
+
     /**
      * Creates the access of a node.
      *
      * @param self this node
      * @param table state of its replicas
      * @param store its own, with {@code failures} that say why a partition is not served there
-     * @param erasures status of those of a stream, or of all
+     * @param erasures status of those of a stream, or of all, until {@link #answerErasuresBy}
      * @param patience longest wait of a read for other nodes
      */
     public RemotePartitions(
@@ -77,6 +98,7 @@ public final class RemotePartitions implements AutoCloseable {
             Sender sender,
             Duration patience) {
         int partitionCount = partitioning.partitionCount();
+        this.ownNode = self.node();
         this.partitioning = partitioning;
         this.known = new KnownPartitions(self, table, partitionCount);
         this.metadata = new MetadataBroadcast(self.node(), partitionCount, table, store, sender);
@@ -103,13 +125,38 @@ public final class RemotePartitions implements AutoCloseable {
         listener = newListener;
     }
 
+    /** Sets who answers questions about erasures. To be called before messages come. */
+    public void answerErasuresBy(ErasuresHere erasures) {
+        service.answerErasuresBy(erasures);
+    }
+
+    /** Sets who answers {@link #showOn} of other nodes. To be called before messages come. */
+    public void showBy(ShowHere show) {
+        service.showBy(show);
+    }
+
+    /**
+     * Has another node show a partition up to an exclusive end that is confirmed, and waits for
+     * that. Gives up if the node is silent or of an older release: it catches up by itself.
+     */
+    public void showOn(int node, int partitionId, long end) {
+        try {
+            Question question = new Question.Show(new Question.Part(partitionId, end));
+            if (others.ask(node, question) instanceof Answer.NotHere(String reason)) {
+                LOG.debug("partition {} is shown later: {}", partitionId, reason);
+            }
+        } catch (IOException e) {
+            LOG.debug("partition {} is shown later: {}", partitionId, e.getMessage());
+        }
+    }
+
     public EventReader reader() {
         return reader;
     }
 
     /**
-     * Asks another node how far it has carried out erasures. It does not tell before it has heard
-     * of all of them.
+     * Asks a node, which may be this one, how far it has carried out erasures. It does not tell
+     * before it has heard of all of them.
      *
      * @param ends of all partitions, exclusive
      * @param streamId whose erasures count; null for all
@@ -122,9 +169,10 @@ public final class RemotePartitions implements AutoCloseable {
                         .filter(id -> known.isVoter(node, id))
                         .mapToObj(id -> new Question.Part(id, ends.get(id)))
                         .toList();
+        Question.Erasures question = new Question.Erasures(parts, streamId);
         long since = System.nanoTime();
         while (true) {
-            switch (others.ask(node, new Question.Erasures(parts, streamId))) {
+            switch (node == ownNode ? service.answerHere(question) : others.ask(node, question)) {
                 case Answer.Found found -> {
                     return EraseStatusCodec.read(new MessageReader(found.events()));
                 }

@@ -2,6 +2,7 @@ package io.sierra.cluster.remote;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.MessageKinds;
@@ -14,6 +15,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
 import io.sierra.storage.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -81,7 +83,12 @@ final class LeftCopiesTest {
             new PartitionMetadata(0, 1, 1025, 1, 3, 3, List.of(1)).write(metadata);
             nodes.getFirst().onMessage(1, metadata.toBytes());
 
-            new LeftCopies(own, nodes.getFirst()).followErasures();
+            LeftCopies copies = new LeftCopies(own, nodes.getFirst());
+            assertThatThrownBy(() -> copies.followErasures(0, 3))
+                    .as("files that older releases would misread")
+                    .hasMessageContaining("has not heard");
+            own.addFeature(Features.ERASURES);
+            copies.followErasures();
 
             List<Boolean> erased = new ArrayList<>();
             own.scanStream(

@@ -46,7 +46,7 @@ final class StoredUsers implements UserStore {
     private static final String SET = "UserSet";
     private static final String DELETED = "UserDeleted";
 
-    /** Longest time until another node notices a change, in addition to the event's way there. */
+    /** Pause between two looks for changes of which no other node has told this one. */
     private static final long PAUSE_MILLIS = 200;
 
     /** Attempts to write a change while other nodes write theirs. */
@@ -106,6 +106,7 @@ final class StoredUsers implements UserStore {
         if (node.seesLatest()) {
             tryRefresh();
         }
+        node.onShow(this::onShow);
         follower = Thread.ofPlatform().daemon().name("sierra-users").start(this::follow);
     }
 
@@ -139,6 +140,12 @@ final class StoredUsers implements UserStore {
                 askOthers();
             }
             goesOn = pause(PAUSE_MILLIS);
+        }
+    }
+
+    private void onShow(int shownPartition) {
+        if (shownPartition == partitionId) {
+            tryRefresh();
         }
     }
 
@@ -281,7 +288,7 @@ final class StoredUsers implements UserStore {
     }
 
     @Override
-    public synchronized void change(String name, List<byte[]> changes) throws RuleException {
+    public void change(String name, List<byte[]> changes) throws RuleException {
         var _ =
                 write(
                         SET,
@@ -306,7 +313,7 @@ final class StoredUsers implements UserStore {
     }
 
     @Override
-    public synchronized boolean delete(String name) throws RuleException {
+    public boolean delete(String name) throws RuleException {
         return write(DELETED, () -> users.containsKey(name) ? name : null);
     }
 
@@ -315,8 +322,16 @@ final class StoredUsers implements UserStore {
         @Nullable String text() throws RuleException;
     }
 
-    /** Appends an event if one is needed; returns whether it was. */
+    /** Makes a change count on all nodes; returns whether an event was needed. */
     private boolean write(String eventName, Change change) throws RuleException {
+        boolean isWritten = writeHere(eventName, change);
+        // Without the lock: another node may wait for this one in the same way.
+        node.showEverywhere(partitionId, node.reader().watermark(partitionId));
+        return isWritten;
+    }
+
+    /** Appends an event if one is needed; returns whether it was. */
+    private synchronized boolean writeHere(String eventName, Change change) throws RuleException {
         for (int i = 0; i < MAX_ATTEMPTS; i++) {
             catchUp();
             String text = change.text();

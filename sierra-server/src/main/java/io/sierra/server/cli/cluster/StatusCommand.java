@@ -106,7 +106,9 @@ final class StatusCommand extends RemoteCommand {
     }
 
     private void print(Inquiry inquiry, List<ClusterStatus> answers) throws InterruptedException {
-        new StatusReport(answers.getFirst(), answers, System.currentTimeMillis()).print(out());
+        SpareNodes spare = SpareNodes.of(answers.getFirst(), server());
+        new StatusReport(answers.getFirst(), answers, spare, System.currentTimeMillis())
+                .print(out());
         out().flush();
         out().printf("%n%s%n", nextRestart(inquiry, answers));
     }

@@ -30,6 +30,7 @@ final class StatusReport {
     private final Map<Integer, Long> lag;
     private final Copying copying;
     private final Collection<ClusterStatus> answers;
+    private final SpareNodes spare;
     private final long nowMillis;
 
     /**
@@ -37,12 +38,17 @@ final class StatusReport {
      *
      * @param answers of all nodes that answered, this status among them
      */
-    StatusReport(ClusterStatus status, Collection<ClusterStatus> answers, long nowMillis) {
+    StatusReport(
+            ClusterStatus status,
+            Collection<ClusterStatus> answers,
+            SpareNodes spare,
+            long nowMillis) {
         this.status = status;
         this.health = new ClusterHealth(status);
         this.lag = Lag.of(answers);
         this.copying = Copying.of(health.toMove(), answers);
         this.answers = answers;
+        this.spare = spare;
         this.nowMillis = nowMillis;
     }
 
@@ -118,11 +124,7 @@ final class StatusReport {
         } else {
             out.printf("partitions move when node %s is there, too%n", indexes(awaited));
         }
-        List<Integer> unused = health.unused().stream().map(Member::index).toList();
-        if (!unused.isEmpty()) {
-            out.printf(
-                    "node %s: holds nothing that is needed, and can be stopped%n", indexes(unused));
-        }
+        spare.print(out);
     }
 
     private static void printCounts(Member member, PrintWriter out) {

@@ -55,6 +55,16 @@ final class BackupProgress implements BackupListener {
         erasures = carriedOut;
     }
 
+    @Override
+    public void ofAnotherHistory(String backupId) {
+        progress.clear();
+        err.printf(
+                "note: backup %s is of a store that went another way: its orders to erase events"
+                        + " are not carried out%n",
+                backupId);
+        err.flush();
+    }
+
     /** Number of erasures that were carried out after the restore. */
     int erasures() {
         return erasures;

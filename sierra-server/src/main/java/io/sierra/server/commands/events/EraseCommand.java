@@ -89,6 +89,11 @@ public final class EraseCommand implements ServerCommand {
                 .beginBlocking(() -> {
                     try {
                         Stored stored = erase(wanted, partitionId, user, client);
+                        if (stored != null) {
+                            client.node()
+                                    .showEverywhere(
+                                            stored.partitionId, stored.partitionSequence + 1);
+                        }
                         return () -> write(wanted, stored, client.reply());
                     } catch (IOException e) {
                         return () -> {
@@ -145,7 +150,17 @@ public final class EraseCommand implements ServerCommand {
                         partitionId,
                         appended.firstPartitionSequence());
             }
-            case AppendResult.Refused(Failure failure) -> throw new RefusedException(failure);
+            case AppendResult.Refused(Failure failure) -> {
+                // The first attempt was under way at the look above, and has found other events.
+                Stored first =
+                        failure instanceof Failure.EventIdConflict conflict
+                                ? find(wanted, conflict.id(), reader)
+                                : null;
+                if (first == null) {
+                    throw new RefusedException(failure);
+                }
+                yield first;
+            }
         };
     }
 

@@ -31,14 +31,15 @@ public final class ErasedCommand implements ServerCommand {
     }
 
     private static void begin(@Nullable StreamId streamId, Client client) {
+        boolean seesAll = client.access().seesEveryStream();
         client.async()
                 .beginBlocking(() -> {
                     List<NodeErasures> nodes = client.node().erasures(streamId);
-                    return () -> write(nodes, client.reply());
+                    return () -> write(nodes, seesAll, client.reply());
                 });
     }
 
-    private static void write(List<NodeErasures> nodes, RespWriter out) {
+    private static void write(List<NodeErasures> nodes, boolean seesAll, RespWriter out) {
         out.arrayHeader(nodes.size());
         for (NodeErasures node : nodes) {
             EraseStatus status = node.status();
@@ -51,7 +52,10 @@ public final class ErasedCommand implements ServerCommand {
             number(status == null ? -1 : status.segmentsLeft(), out);
             out.bulk("oldest");
             number(status == null || status.oldestMillis() == 0 ? -1 : status.oldestMillis(), out);
-            String problem = status == null ? node.problem() : status.problem();
+            String problem =
+                    status == null
+                            ? node.problem()
+                            : (seesAll ? status : status.withoutNames()).problem();
             out.bulk("waits_for");
             out.bulk(problem == null ? "" : problem);
         }

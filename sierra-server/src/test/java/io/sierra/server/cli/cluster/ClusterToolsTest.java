@@ -116,6 +116,31 @@ final class ClusterToolsTest {
         }
     }
 
+    @Test
+    void status_afterAResize_saysWhatIsLeftOnANodeThatGoes() throws Exception {
+        try (RealCluster cluster = new RealCluster(home, 3, 2)) {
+            cluster.startAll();
+            try (RespClient client = cluster.connect(0)) {
+                for (int i = 0; i < 20; i++) {
+                    client.callWithText("EAPPEND", "客户-" + i, "Moved", "Größe street");
+                }
+                run("cluster", "resize", "2", "--address", cluster.address(0));
+                awaitStatus(
+                        cluster.address(0),
+                        "\nnode 2: holds nothing that is needed, and can be stopped\n");
+                for (int i = 0; i < 20; i++) {
+                    client.callWithText("EERASE", "客户-" + i, "-", "+");
+                }
+            }
+            assertThat(run("cluster", "status", "--address", cluster.address(0)).out())
+                    .doesNotContain("can be stopped");
+            awaitStatus(
+                    cluster.address(1),
+                    "\nnode 2: holds nothing that is needed, but erased contents are still in its"
+                            + " files (orders that wait: ");
+        }
+    }
+
     /** The nodes tell each other of a new size within a moment. */
     private void awaitStatus(String address, String expected) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);

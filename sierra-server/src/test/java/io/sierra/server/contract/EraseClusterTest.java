@@ -1,0 +1,121 @@
+package io.sierra.server.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RespClient;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** EERASE and changes of users at one node, and clients at the others. */
+class EraseClusterTest {
+    private static final int NODES = 3;
+    private static final int ROUNDS = 30;
+
+    private static RealCluster cluster;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws Exception {
+        cluster = new RealCluster(directory, NODES, /* copies= */ 2);
+        cluster.startAll();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @Test
+    void erase_fromItsReplyOn_noNodeShowsTheContents() throws Exception {
+        for (int round = 0; round < ROUNDS; round++) {
+            String stream = "größe-" + round;
+            try (RespClient eraser = cluster.connect(round % NODES);
+                    RespClient next = cluster.connect((round + 1) % NODES);
+                    RespClient last = cluster.connect((round + 2) % NODES)) {
+                next.callWithText("EAPPEND", stream, "Moved", "Main Street");
+                last.callWithText("ESVER", stream);
+
+                assertThat(eraser.callWithText("EERASE", stream, "-", "+")).startsWith("*14");
+
+                for (RespClient reader : List.of(next, last)) {
+                    assertThat(reader.callWithText("ESCAN", stream, "-", "+"))
+                            .contains("$erased")
+                            .doesNotContain("Main Street");
+                }
+            }
+        }
+    }
+
+    @Test
+    void changeOfRights_fromItsReplyOn_countsOnAllNodes() throws Exception {
+        for (int node = 0; node < NODES; node++) {
+            try (RespClient admin = cluster.connect(node);
+                    RespClient user = cluster.connect((node + 1) % NODES)) {
+                admin.call("ESVER", "s"); // waits until the users are known
+                assertThat(admin.call("ACL", "SETUSER", "ann", "on", "nopass", "~*", "+@read"))
+                        .isEqualTo("+OK\r\n");
+                assertThat(user.call("AUTH", "ann", "any")).isEqualTo("+OK\r\n");
+                assertThat(user.call("ESVER", "s")).doesNotStartWith("-");
+
+                admin.call("ACL", "SETUSER", "ann", "-@read");
+                assertThat(user.call("ESVER", "s")).startsWith("-NOPERM");
+
+                admin.call("ACL", "DELUSER", "ann");
+                try (RespClient late = cluster.connect((node + 2) % NODES)) {
+                    assertThat(late.call("AUTH", "ann", "any")).startsWith("-WRONGPASS");
+                }
+            }
+        }
+    }
+
+    /** Each attempt finds other events, so their orders differ. */
+    @Test
+    void erase_repeatedWhileTheFirstIsUnderWay_getsTheSameAnswer() throws Exception {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        try (ExecutorService threads = Executors.newCachedThreadPool();
+                RespClient writer = cluster.connect(0)) {
+            writer.callWithText("EAPPEND", "客户-1", "Named");
+            Future<?> writing =
+                    threads.submit(() -> {
+                        while (!end.isDone()) {
+                            writer.callWithText("EAPPEND", "客户-1", "Named");
+                        }
+                        return null;
+                    });
+            try {
+                for (int round = 0; round < ROUNDS; round++) {
+                    eraseAtOnce(threads, UUID.randomUUID().toString());
+                }
+            } finally {
+                end.complete(null);
+            }
+            writing.get();
+        }
+    }
+
+    private static void eraseAtOnce(ExecutorService threads, String id) throws Exception {
+        List<Future<String>> replies = new ArrayList<>();
+        for (int i = 0; i < 2 * NODES; i++) {
+            int node = i % NODES;
+            replies.add(
+                    threads.submit(() -> {
+                        try (RespClient client = cluster.connect(node)) {
+                            return client.callWithText("EERASE", "客户-1", "-", "+", "EVENT_ID", id);
+                        }
+                    }));
+        }
+        for (Future<String> reply : replies) {
+            assertThat(reply.get()).startsWith("*14").isEqualTo(replies.getFirst().get());
+        }
+    }
+}
