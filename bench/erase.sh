@@ -1,19 +1,24 @@
 #!/usr/bin/env bash
-# How long it takes to erase a stream that has an event in each of many segments, and what that does to appends: times
-# until an append is on the disk and answered, at a fixed rate over one connection. Ends with 1 if the files still have
-# the stream's payloads.
+# What erasing does to appends: times until an append is on the disk and answered, at a fixed rate over one connection,
+# while 10,000 streams are erased that have events in all segments, and while nothing else happens. Ends with 1 if the
+# files still have erased payloads.
 #
 #   bench/erase.sh
 #
-# Also: SEGMENTS, RATE (appends a second), SECONDS_EACH (of a measurement), ROUNDS (of those on the idle store), BENCH_DIR
-# (the disk; 3 GB), SIERRADB (the launcher), SIERRA_PORT. Needs redis-cli, redis-benchmark and a JDK.
+# The slowest appends are those that have met a stall of the disk, which comes now and then by itself. So the two kinds
+# of rounds take turns, and their medians are compared. A round that erases begins with the orders, which another
+# connection gives one after the other, and has to end before the files are done.
+#
+# Also: SEGMENTS, ERASURES (in a round), RATE (appends a second), SECONDS_EACH (of a round), ROUNDS (of each kind),
+# BENCH_DIR (the disk; 1 GB), SIERRADB (the launcher), SIERRA_PORT. Needs redis-cli, redis-benchmark and a JDK.
 set -euo pipefail
 
 . "$(dirname "$0")/lib.sh"
-segments=${SEGMENTS:-100}
+segments=${SEGMENTS:-20}
+erasures=${ERASURES:-10000}
 rate=${RATE:-1000}
 seconds_each=${SECONDS_EACH:-20}
-rounds=${ROUNDS:-3}
+rounds=${ROUNDS:-5}
 marker="lives in street $RANDOM$RANDOM"
 
 append() { # seconds
@@ -22,7 +27,24 @@ append() { # seconds
 }
 
 waiting() {
-  redis-cli -p "$sierra_port" EERASED person | sed -n '/^waiting$/{n;p;}'
+  redis-cli -p "$sierra_port" EERASED | sed -n '/^waiting$/{n;p;}'
+}
+
+# Begins after the first fifth of a round, which is not counted. Prints the seconds until the files are done.
+erase() { # round
+  local start
+  sleep $((seconds_each / 5 + 1))
+  start=$(date +%s)
+  {
+    echo "EERASE person-$1 - +"
+    seq -f 'EERASE s-%012.0f - +' $((($1 - 1) * erasures + 1)) $(($1 * erasures - 1))
+  } | redis-cli -p "$sierra_port" >/dev/null
+  until [ "$(waiting)" = 0 ]; do sleep 1; done
+  echo $(($(date +%s) - start))
+}
+
+median_of() { # kind of rounds, column
+  awk -v column="$2" '{ print $column }' "$work/$1" | median
 }
 
 require redis-cli redis-benchmark awk
@@ -33,28 +55,37 @@ refuse_used_port "$sierra_port"
 export SIERRA_BUCKET_COUNT=1 SIERRA_ERASE_DELAY_MS=1000
 serve "$work/store"
 for _ in $(seq "$segments"); do # a segment ends after 40,000 events
-  redis-cli -p "$sierra_port" EAPPEND person Moved "$marker" >/dev/null
-  redis-benchmark -p "$sierra_port" -c 50 -P 64 -n 39999 -r 100000 \
+  for round in $(seq "$rounds"); do
+    redis-cli -p "$sierra_port" EAPPEND "person-$round" Moved "$marker" >/dev/null
+  done
+  redis-benchmark -p "$sierra_port" -c 50 -P 64 -n $((40000 - rounds)) -r $((rounds * erasures)) \
     EAPPEND s-__rand_int__ E PAYLOAD "$(printf '%0128d' 0)" >/dev/null 2>&1
 done
 await_merges "$server"
-for _ in $(seq "$rounds"); do append "$seconds_each" >>"$work/idle"; done
-
-start=$(date +%s)
-redis-cli -p "$sierra_port" EERASE person - + >/dev/null
-: >"$work/erasing"
-until [ "$(waiting)" = 0 ]; do append "$seconds_each" >>"$work/erasing"; done
-seconds=$(($(date +%s) - start))
 
 describe_machine
 echo
-echo "$segments segments are written again in $seconds s or less; $(du -sm "$work/store" | cut -f 1) MB are left."
-echo
-echo "| durable appends, $rate/s, while | p50 µs | p99 µs | p99.9 µs |"
-echo "|---|---:|---:|---:|"
-for row in idle erasing; do
-  echo "| $row | $(for i in 1 2 3; do awk -v i=$i '{ print $i }' "$work/$row" | median; done | paste -sd '|' | sed 's/|/ | /g') |"
+echo "| durable appends, $rate/s, while | p50 µs | p99 µs | p99.9 µs | |"
+echo "|---|---:|---:|---:|---|"
+for round in $(seq "$rounds"); do
+  append "$seconds_each" | tee -a "$work/idle" | xargs printf '| nothing else | %s | %s | %s | |\n'
+  erase "$round" >>"$work/seconds" &
+  eraser=$!
+  append "$seconds_each" >>"$work/erasing"
+  wait "$eraser"
+  tail -qn 1 "$work/erasing" "$work/seconds" | xargs printf '| erasing | %s | %s | %s | done after %s s |\n'
+  sync "$work" # with the mount option discard the disk is busy with the deleted files for a while
 done
+echo
+echo "| medians of $rounds rounds, while | p50 µs | p99 µs | p99.9 µs |"
+echo "|---|---:|---:|---:|"
+for kind in idle erasing; do
+  echo "| $kind | $(median_of $kind 1) | $(median_of $kind 2) | $(median_of $kind 3) |"
+done
+echo
+awk -v idle="$(median_of idle 3)" -v erasing="$(median_of erasing 3)" -v seconds="$(median_of seconds 1)" \
+  -v what="$erasures erasures in $segments segments" \
+  'BEGIN { printf "%s take %s s, and appends %.2f times their idle p99.9.\n", what, seconds, erasing / idle }'
 if grep -rqaF "$marker" "$work/store"; then
   echo "the files still have it" >&2
   exit 1

@@ -8,7 +8,6 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentHeader;
-import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -46,11 +45,12 @@ final class DeadEntries {
     /**
      * Finds these entries.
      *
+     * @param unread search in the segment, which is closed then
      * @param end of the segment
      */
-    static Found in(BucketFiles files, SegmentId segment, SegmentEnd end) throws IOException {
+    static Found in(FrameSearch unread, SegmentEnd end) throws IOException {
         DeadEntries entries = new DeadEntries();
-        try (FrameSearch search = files.search(segment)) {
+        try (FrameSearch search = unread) {
             FrameReader frame = search.frame();
             long at = SegmentHeader.LENGTH_BYTES;
             while (at < end.dataEnd()) {

@@ -7,6 +7,7 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.DamagedPart;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.PacedReading;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
@@ -22,6 +23,7 @@ import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,6 +31,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -97,8 +100,11 @@ final class Eraser implements AutoCloseable {
     /** Those of them that are durable; under the lock. */
     private List<Erasure> durable = List.of();
 
-    /** Erasures that are carried out, with the time when they were; under the lock. */
-    private final Map<Erasure, Long> done = new HashMap<>();
+    /** Erasures that are carried out, oldest first; under the lock. */
+    private final Queue<Done> done = new ArrayDeque<>();
+
+    /** Time of the last of these, by partition and number; under the lock. */
+    private final Map<Long, Long> doneMillis = new HashMap<>();
 
     @Published private volatile @Nullable EraseNotes notes;
 
@@ -121,6 +127,8 @@ final class Eraser implements AutoCloseable {
 
     /** Reason why the open segment cannot end yet. */
     @Published private volatile @Nullable String endProblem;
+
+    private record Done(Erasure erasure, long millis) {}
 
     /**
      * Begins without erasures.
@@ -230,9 +238,9 @@ final class Eraser implements AutoCloseable {
      * counts again: if the partition was elsewhere meanwhile, the events may have come after that.
      */
     void onConfirmed(Erasure erasure) {
-        hidden.add(erasure);
-        confirmed.add(erasure);
         synchronized (this) {
+            hidden.add(erasure);
+            confirmed.add(erasure);
             waiting.putIfAbsent(keyOf(erasure), erasure);
         }
     }
@@ -259,7 +267,9 @@ final class Eraser implements AutoCloseable {
             return false;
         }
         lastLookMillis = now;
-        forgetDone(now);
+        if (isFarewellDue(now)) {
+            task.request(); // thousands of them would hold up appends
+        }
         return hasDue(now);
     }
 
@@ -271,7 +281,9 @@ final class Eraser implements AutoCloseable {
      */
     boolean goOn(int openSegment) {
         synchronized (this) {
-            durable = List.copyOf(waiting.values());
+            if (batch.isEmpty()) {
+                durable = List.copyOf(waiting.values());
+            }
         }
         task.request();
         return openSegment == segmentToEnd;
@@ -302,18 +314,24 @@ final class Eraser implements AutoCloseable {
                 && (nowMillis >= retryMillis || !held.containsKey(keyOf(erasure)));
     }
 
-    private synchronized void forgetDone(long nowMillis) {
-        done.entrySet()
-                .removeIf(entry -> {
-                    boolean isOver =
-                            nowMillis - entry.getValue() > FAREWELL_MILLIS
-                                    && !waiting.containsKey(keyOf(entry.getKey()));
-                    if (isOver) {
-                        hidden.remove(entry.getKey());
-                        confirmed.remove(entry.getKey());
-                    }
-                    return isOver;
-                });
+    private synchronized boolean isFarewellDue(long nowMillis) {
+        Done oldest = done.peek();
+        return oldest != null && nowMillis - oldest.millis > FAREWELL_MILLIS;
+    }
+
+    /** Takes the lock for one erasure at a time: the bucket's thread needs it, too. */
+    private void forgetDone(long nowMillis) {
+        while (isFarewellDue(nowMillis)) {
+            synchronized (this) {
+                Done oldest = done.remove();
+                long key = keyOf(oldest.erasure);
+                // Not if it has come again.
+                if (doneMillis.remove(key, oldest.millis) && !waiting.containsKey(key)) {
+                    hidden.remove(oldest.erasure);
+                    confirmed.remove(oldest.erasure);
+                }
+            }
+        }
     }
 
     /** Whether a file was replaced since the last call: whoever has it open has to let it go. */
@@ -331,6 +349,7 @@ final class Eraser implements AutoCloseable {
 
     /** Does one piece of the work; returns whether there is more that can be done now. */
     private boolean carryOutNext() throws IOException {
+        forgetDone(files.clock().millis());
         if (batch.isEmpty() && !beginBatch()) {
             return false;
         }
@@ -356,9 +375,10 @@ final class Eraser implements AutoCloseable {
         List<Erasure> taken;
         synchronized (this) {
             taken = durable.stream().filter(e -> waiting.containsKey(keyOf(e))).toList();
-        }
-        if (taken.isEmpty()) {
-            return false;
+            if (taken.isEmpty()) {
+                durable = List.of();
+                return false;
+            }
         }
         ofBatch = new Erasures();
         obstacles = new EraseObstacles(files, index, taken, isReplicated());
@@ -415,11 +435,14 @@ final class Eraser implements AutoCloseable {
             }
             DeadEntries.Found dead =
                     isReplicated()
-                            ? DeadEntries.in(files, segment, end)
+                            ? DeadEntries.in(
+                                    PacedReading.search(segment, open(segment), task::isClosed),
+                                    end)
                             : DeadEntries.Found.NOTHING;
             SegmentEraser eraser =
                     new SegmentEraser(segment, ofBatch::concern, dead.offsets()::contains)
-                            .passingDamage();
+                            .passingDamage()
+                            .restingUnless(task::isClosed);
             boolean isNeeded = eraser.isNeeded(open(segment), end.dataEnd());
             if (isNeeded) {
                 write(eraser, segment, end.dataEnd());
@@ -499,7 +522,8 @@ final class Eraser implements AutoCloseable {
             for (Erasure erasure : batch) {
                 if (!held.containsKey(keyOf(erasure))) {
                     waiting.remove(keyOf(erasure));
-                    done.put(erasure, now);
+                    done.add(new Done(erasure, now));
+                    doneMillis.put(keyOf(erasure), now);
                 }
             }
             batch = List.of();

@@ -21,6 +21,7 @@ import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -49,6 +50,8 @@ public final class SegmentEraser {
     private final FrameEncoder encoder = new FrameEncoder();
     private ByteBuffer batch = newBatch(BATCH_BYTES);
 
+    private BooleanSupplier isUrgent = () -> true;
+
     /** Damage that was met, by its offset; null if damage is an error. */
     private @Nullable Map<Long, DamagedPart> damage;
 
@@ -73,6 +76,12 @@ public final class SegmentEraser {
         return this;
     }
 
+    /** Rests while it only reads from now on, unless that is urgent. */
+    public SegmentEraser restingUnless(BooleanSupplier urgency) {
+        isUrgent = urgency;
+        return this;
+    }
+
     /** Damage that was passed so far; all of it once the file is written, or is not needed. */
     public List<DamagedPart> damage() {
         return damage == null ? List.of() : List.copyOf(damage.values());
@@ -89,7 +98,7 @@ public final class SegmentEraser {
      * @param dataEnd exclusive end of its frames
      */
     public boolean isNeeded(DeviceFile source, long dataEnd) throws IOException {
-        try (FrameSearch search = new FrameSearch(segment, source)) {
+        try (FrameSearch search = PacedReading.search(segment, source, isUrgent)) {
             FrameReader frame = search.frame();
             long at = SegmentHeader.LENGTH_BYTES;
             while (at < dataEnd) {
@@ -280,7 +289,7 @@ public final class SegmentEraser {
     /** Hash of all entries and their places; closes the file. */
     private long hashOf(DeviceFile file, long dataEnd) throws IOException {
         long hash = 1;
-        try (FrameSearch search = new FrameSearch(segment, file)) {
+        try (FrameSearch search = PacedReading.search(segment, file, isUrgent)) {
             FrameReader frame = search.frame();
             long at = SegmentHeader.LENGTH_BYTES;
             while (at < dataEnd) {
