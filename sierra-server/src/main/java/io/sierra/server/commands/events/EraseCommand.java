@@ -1,6 +1,7 @@
 package io.sierra.server.commands.events;
 
 import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
@@ -22,6 +23,7 @@ import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -69,11 +71,9 @@ public final class EraseCommand implements ServerCommand {
         }
         Wanted wanted = new Wanted(streamId, words.keyOf(streamId, named), first, last, id);
         int partitionId = client.node().partitioning().partitionOf(wanted.key);
-        // It sees all events that there are when it begins, as a subscription from LATEST does.
+        // It begins behind the earlier appends of the connection, and finds the end by itself.
         return new Request.Follow(
-                List.of(streamId),
-                () -> IntStream.of(partitionId),
-                () -> begin(wanted, partitionId, client));
+                List.of(streamId), IntStream::empty, () -> begin(wanted, partitionId, client));
     }
 
     private static void begin(Wanted wanted, int partitionId, Client client) {
@@ -110,6 +110,7 @@ public final class EraseCommand implements ServerCommand {
     /** Stores the order; null if there is nothing to erase. */
     private static @Nullable Stored erase(
             Wanted wanted, int partitionId, String user, Client client) throws IOException {
+        awaitLatestEnd(client.node(), partitionId);
         EventReader reader = client.node().reader();
         Stored earlier = wanted.id == null ? null : find(wanted, wanted.id, reader);
         if (earlier != null) {
@@ -162,6 +163,19 @@ public final class EraseCommand implements ServerCommand {
                 yield first;
             }
         };
+    }
+
+    /** Waits until readers here see all acknowledged events: the order would leave out others. */
+    private static void awaitLatestEnd(Node node, int partitionId) {
+        if (node.seesLatest()) {
+            return;
+        }
+        CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
+        node.findLatestEnd(partitionId, (_, failure) -> found.complete(failure));
+        Failure failure = found.join();
+        if (failure != null) {
+            throw new RefusedException(failure);
+        }
     }
 
     /** Finds the order that was stored with this id, for a client that repeats it. */
