@@ -139,6 +139,11 @@ final class Calls implements AutoCloseable {
         return known;
     }
 
+    /** Whether a node has answered since the start. */
+    boolean hasConnected() {
+        return partitions > 0;
+    }
+
     /** Completes when a node answers. */
     CompletableFuture<RespValue> ping() {
         return start(

@@ -8,11 +8,11 @@ import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientConnectionException;
 import java.sql.SQLTransientException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +20,6 @@ import org.jspecify.annotations.Nullable;
 /** Runs transactions and statements of plain SQL, which all databases understand. */
 final class Database {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
-
-    /**
-     * Time for an answer of the database, and for a pause between two statements, at first. Many
-     * drivers wait for ever on a silent connection, and databases for a silent client.
-     */
-    private static final long LIMIT_MILLIS = TimeUnit.SECONDS.toMillis(30);
-
-    private static final long MAX_LIMIT_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     private static final int VALIDATION_SECONDS = 5;
 
@@ -47,22 +39,29 @@ final class Database {
     /** Beginning of the SQLSTATEs of deadlocks and of transactions that cannot be serialized. */
     private static final List<String> CONFLICT = List.of("40");
 
+    /**
+     * Beginnings of the SQLSTATEs that are about what is written: warning, several rows, wrong
+     * data, constraint, an error that the handler passed over, check of a view, refusal by a
+     * trigger.
+     */
+    private static final List<String> REFUSED =
+            List.of("01", "21", "22", "23", "25P02", "44", "45", "P0");
+
     /** Lock time-out of MySQL, whose SQLSTATE tells nothing. */
     private static final int LOCK_WAIT_TIMEOUT = 1205;
 
     private final DataSource source;
+    private final Duration timeLimit;
     private final List<Table> tables;
     private volatile boolean isPrepared;
     private volatile @Nullable Dialect dialect;
 
-    /** Doubled when it was too short, so that slow transactions come to their end, too. */
-    private volatile long limitMillis = LIMIT_MILLIS;
-
     /** Whether the last transaction failed. Then other connections may be lost, too. */
     private volatile boolean isDoubtful;
 
-    Database(DataSource source, Table... tables) {
+    Database(DataSource source, Duration timeLimit, Table... tables) {
         this.source = source;
+        this.timeLimit = timeLimit;
         this.tables = List.of(tables);
     }
 
@@ -127,29 +126,35 @@ final class Database {
 
     /** Commits a transaction, or rolls it back if it throws an exception. */
     <T> T transact(Transaction<T> transaction) throws Exception {
+        return transact(newLimit(), transaction);
+    }
+
+    /** The same within a limit that grows with the transactions that it is used for. */
+    <T> T transact(TimeLimit limit, Transaction<T> transaction) throws Exception {
         createTables();
-        return run(transaction);
+        return run(limit, transaction);
+    }
+
+    TimeLimit newLimit() {
+        return new TimeLimit(timeLimit);
     }
 
     private <T> T run(Transaction<T> transaction) throws Exception {
+        return run(newLimit(), transaction);
+    }
+
+    private <T> T run(TimeLimit limit, Transaction<T> transaction) throws Exception {
         long start = System.nanoTime();
-        long limit = limitMillis;
         try (Connection connection = connect()) {
-            T result = transact(connection, limit, transaction);
-            limitMillis = Math.max(LIMIT_MILLIS, 2 * millisSince(start));
+            T result = transact(connection, limit.millis(), transaction);
+            limit.onSuccess(System.nanoTime() - start);
             isDoubtful = false;
             return result;
         } catch (Throwable e) {
-            if (millisSince(start) >= limit) {
-                limitMillis = Math.min(MAX_LIMIT_MILLIS, 2 * limit);
-            }
+            limit.onFailure(System.nanoTime() - start);
             isDoubtful = true;
             throw e;
         }
-    }
-
-    private static long millisSince(long start) {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
     }
 
     private Connection connect() throws SQLException {
@@ -167,16 +172,16 @@ final class Database {
         return connection;
     }
 
-    private <T> T transact(Connection connection, long limit, Transaction<T> transaction)
+    private <T> T transact(Connection connection, int limit, Transaction<T> transaction)
             throws Exception {
         boolean isAutomatic = connection.getAutoCommit();
         connection.setAutoCommit(false);
         int timeout = connection.getNetworkTimeout();
         if (timeout == 0 || timeout > limit) {
-            connection.setNetworkTimeout(Runnable::run, (int) limit);
+            connection.setNetworkTimeout(Runnable::run, limit);
         }
         try {
-            dialect(connection).limitPauses(connection, (int) limit);
+            dialect(connection).limitPauses(connection, limit);
             T result = transaction.run(connection);
             connection.commit();
             restore(connection, isAutomatic, timeout);
@@ -199,7 +204,7 @@ final class Database {
         connection.setAutoCommit(isAutomatic);
     }
 
-    private Dialect dialect(Connection connection) throws SQLException {
+    Dialect dialect(Connection connection) throws SQLException {
         Dialect known = dialect;
         if (known == null) {
             known = Dialect.of(connection);
@@ -294,7 +299,7 @@ final class Database {
 
     /** Whether a failure is temporary and has nothing to do with what was to be written. */
     static boolean isTransient(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+        for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof SQLException sql && sql.getSQLState() != null) {
                 return hasState(sql, TRANSIENT)
                         || hasState(sql, MISSING)
@@ -308,9 +313,19 @@ final class Database {
         return false;
     }
 
+    /** Whether a database or its pool has failed and does not blame what was to be written. */
+    static boolean isUnclear(Throwable failure) {
+        for (Throwable cause : Causes.of(failure)) {
+            if (cause instanceof SQLException sql) {
+                return !hasState(sql, REFUSED);
+            }
+        }
+        return false;
+    }
+
     /** Whether a transaction was the victim of another one, as in a deadlock. */
     static boolean isConflict(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+        for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof SQLException sql && hasState(sql, CONFLICT)) {
                 return true;
             }

@@ -10,7 +10,23 @@ enum Dialect {
     POSTGRESQL("") {
         @Override
         void limitPauses(Connection connection, int millis) throws SQLException {
-            execute(connection, "SET LOCAL idle_in_transaction_session_timeout = " + millis);
+            // Within a batch of statements a session is not idle; TCP finds out then.
+            int third = Math.max(1, millis / 3000);
+            execute(
+                    connection,
+                    String.format(
+                            Locale.ROOT,
+                            "SET LOCAL idle_in_transaction_session_timeout = %d; SET LOCAL"
+                                + " tcp_keepalives_idle = %d; SET LOCAL tcp_keepalives_interval ="
+                                + " %d; SET LOCAL tcp_keepalives_count = 2",
+                            millis,
+                            third,
+                            third));
+        }
+
+        @Override
+        boolean keepsTransactions() {
+            return true;
         }
     },
     /** Also MariaDB. Names differ in case, and in any characters. */
@@ -26,6 +42,11 @@ enum Dialect {
         @Override
         void unlimitPauses(Connection connection) throws SQLException {
             execute(connection, "SET SESSION wait_timeout = @sierra_timeout");
+        }
+
+        @Override
+        String latestRead() {
+            return " LOCK IN SHARE MODE";
         }
     },
     H2("");
@@ -64,6 +85,19 @@ enum Dialect {
 
     /** Ends the limit, if it does not end with the transaction. */
     void unlimitPauses(Connection connection) throws SQLException {}
+
+    /**
+     * End of a query that has to see what was committed after the transaction began. Others than
+     * MySQL see that, or refuse to update a row that has changed since.
+     */
+    String latestRead() {
+        return "";
+    }
+
+    /** Whether only its client ends a transaction, and neither CREATE TABLE nor a deadlock does. */
+    boolean keepsTransactions() {
+        return false;
+    }
 
     private static void execute(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {

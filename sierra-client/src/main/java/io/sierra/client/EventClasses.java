@@ -75,7 +75,7 @@ final class EventClasses<E> extends EventTypes<E> {
     private static <E> void add(
             String name, Class<? extends E> type, Map<String, Class<? extends E>> classes) {
         Class<? extends E> other = classes.put(name, type);
-        if (other != null) {
+        if (other != null && other != type) { // a record may have two sealed interfaces
             throw new IllegalArgumentException(
                     "%s and %s both have the event name %s"
                             .formatted(other.getName(), type.getName(), name));
@@ -212,6 +212,13 @@ final class EventClasses<E> extends EventTypes<E> {
     @Override
     List<String> names() {
         return List.copyOf(classes.keySet());
+    }
+
+    @Override
+    Map<String, Integer> versionsByName() {
+        Map<String, Integer> versions = new HashMap<>();
+        classes.forEach((name, type) -> versions.put(name, nameAnnotation(type).version()));
+        return versions;
     }
 
     @Override

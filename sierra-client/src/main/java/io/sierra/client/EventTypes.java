@@ -89,6 +89,9 @@ public abstract sealed class EventTypes<E> permits EventClasses, RawEvents {
     /** All names; empty if every name is accepted. */
     abstract List<String> names();
 
+    /** Newest version of each of these names. */
+    abstract Map<String, Integer> versionsByName();
+
     /** Whether the event has a version that only a newer program knows. */
     abstract boolean isNewer(StoredEvent stored);
 

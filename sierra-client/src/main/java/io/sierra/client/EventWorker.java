@@ -15,10 +15,11 @@ final class EventWorker<E> extends Worker<E> {
             ProcessorStore store,
             Lanes lanes,
             EventTypes<E> types,
+            Selection selection,
             Lookup lookup,
             Retries retries,
             EventHandler<E> handler) {
-        super(store, lanes, types, lookup, retries);
+        super(store, lanes, types, selection, lookup, retries);
         this.store = store;
         this.handler = handler;
     }
@@ -56,9 +57,10 @@ final class EventWorker<E> extends Worker<E> {
                         || !store.transact(changes -> parkBehind(work, event, changes))) {
                     handler.handle(read(event));
                     store.onHandled(event);
+                    onSuccess();
                 }
                 work.finish(event);
-                failures.onSuccess(work);
+                failures.end(work);
                 return Lanes.DONE;
             } catch (Throwable e) { // also errors, such as a class that is missing
                 return isTransient(e)

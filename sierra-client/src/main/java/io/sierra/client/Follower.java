@@ -1,7 +1,7 @@
 package io.sierra.client;
 
 import io.sierra.client.Connector.Opened;
-import io.sierra.client.Following.Selection;
+import io.sierra.client.Following.Scope;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.StoredEvent;
@@ -40,7 +40,7 @@ final class Follower extends Subscription {
 
     private final String name;
     private final SierraClient client;
-    private final Selection selection;
+    private final Scope scope;
     private final List<String> names;
     private final Consumer<StoredEvent> handler;
     private final Consumer<Positions> onCaughtUp;
@@ -76,20 +76,20 @@ final class Follower extends Subscription {
     Follower(
             String name,
             SierraClient client,
-            Selection selection,
+            Scope scope,
             List<String> names,
             Positions start,
             Consumer<StoredEvent> handler,
             Consumer<Positions> onCaughtUp) {
         this.name = name;
         this.client = client;
-        this.selection = selection;
+        this.scope = scope;
         this.names = names;
         this.handler = handler;
         this.onCaughtUp = onCaughtUp;
         int known = start.next().keySet().stream().mapToInt(id -> id + 1).max().orElse(0);
         this.next = new AtomicLongArray(known);
-        this.nextVersion = selection.fromVersion();
+        this.nextVersion = scope.fromVersion();
         start.next().forEach(next::set);
         this.thread = new Thread(this::run, "sierra-subscription");
         thread.setDaemon(true);
@@ -192,8 +192,8 @@ final class Follower extends Subscription {
             for (int node = client.firstNode(); !isClosed(); node++) {
                 follow(client.node(node));
             }
-        } catch (RuntimeException e) {
-            thrown = e;
+        } catch (RuntimeException | Error e) {
+            thrown = Causes.unchecked(e);
             if (!name.isEmpty()) {
                 LOG.log(Level.ERROR, name + " has ended", e);
             }
@@ -272,10 +272,10 @@ final class Follower extends Subscription {
 
     private List<Object> command() {
         List<Object> words = new ArrayList<>();
-        String stream = selection.stream();
+        String stream = scope.stream();
         if (stream == null) {
             Map<Integer, Long> positions = positions().next();
-            words.addAll(List.of("EPSUB", selection.partitionSet(), "FROM"));
+            words.addAll(List.of("EPSUB", scope.partitionSet(), "FROM"));
             if (!positions.isEmpty()) {
                 words.add("MAP");
                 positions.forEach((partition, sequence) -> words.add(partition + "=" + sequence));
@@ -287,8 +287,8 @@ final class Follower extends Subscription {
             words.addAll(List.of("FROM", nextVersion));
         }
         words.addAll(List.of("WINDOW", WINDOW, "WITH", "CAUGHTUP", "HEARTBEAT", HEARTBEAT_MILLIS));
-        if (!selection.prefix().isEmpty()) {
-            words.addAll(List.of("STREAMPREFIX", selection.prefix()));
+        if (!scope.prefix().isEmpty()) {
+            words.addAll(List.of("STREAMPREFIX", scope.prefix()));
         }
         if (!names.isEmpty()) {
             words.addAll(List.of("NAMES", names.size()));
@@ -383,7 +383,7 @@ final class Follower extends Subscription {
             for (long left = in.number(); left > 0; left--) {
                 String name = in.text();
                 long position = in.number();
-                if (selection.stream() == null) {
+                if (scope.stream() == null) {
                     advance(Integer.parseInt(name), position);
                 } else {
                     nextVersion = position;
@@ -403,14 +403,14 @@ final class Follower extends Subscription {
 
         /** Asks the leader for the last event. A node that is cut off cannot reach the leader. */
         private void askForEnd() throws IOException {
-            String stream = selection.stream();
+            String stream = scope.stream();
             if (stream != null) {
                 send(List.of("ESVER", stream, "PARTITION_KEY", Append.keyOf(stream)));
                 return;
             }
             while (!isInDoubt) {
                 asked = (asked + 1) % next.length();
-                if (selection.includes(asked)) {
+                if (scope.includes(asked)) {
                     break;
                 }
             }
@@ -418,7 +418,7 @@ final class Follower extends Subscription {
         }
 
         private void onEnd(long last) throws IOException {
-            long position = selection.stream() == null ? next.get(asked) : nextVersion;
+            long position = scope.stream() == null ? next.get(asked) : nextVersion;
             if (isInDoubt && position <= missed) {
                 throw new IOException("it does not hear of new events");
             }

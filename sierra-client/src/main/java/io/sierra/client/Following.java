@@ -9,19 +9,19 @@ import org.jspecify.annotations.Nullable;
 public final class Following<E> {
     private final SierraClient client;
     private final EventTypes<E> types;
-    private final Selection selection;
+    private final Scope scope;
     private final Positions start;
     private final Consumer<Positions> onCaughtUp;
 
     /**
-     * Selection of events.
+     * Streams and partitions that are followed.
      *
      * @param stream null: all streams
      * @param fromVersion of {@code stream}
      * @param prefix of stream names; empty: all
      * @param partitions empty: all
      */
-    record Selection(
+    record Scope(
             @Nullable String stream, long fromVersion, String prefix, Set<Integer> partitions) {
         @Override
         public String toString() {
@@ -43,18 +43,18 @@ public final class Following<E> {
     }
 
     Following(SierraClient client, EventTypes<E> types) {
-        this(client, types, new Selection(null, 0, "", Set.of()), Positions.START, positions -> {});
+        this(client, types, new Scope(null, 0, "", Set.of()), Positions.START, positions -> {});
     }
 
     private Following(
             SierraClient client,
             EventTypes<E> types,
-            Selection selection,
+            Scope scope,
             Positions start,
             Consumer<Positions> onCaughtUp) {
         this.client = client;
         this.types = types;
-        this.selection = selection;
+        this.scope = scope;
         this.start = start;
         this.onCaughtUp = onCaughtUp;
     }
@@ -62,23 +62,23 @@ public final class Following<E> {
     /** Selects the events of one stream, from a version on. */
     public Following<E> stream(String stream, long fromVersion) {
         return new Following<>(
-                client, types, new Selection(stream, fromVersion, "", Set.of()), start, onCaughtUp);
+                client, types, new Scope(stream, fromVersion, "", Set.of()), start, onCaughtUp);
     }
 
     /** Selects streams by the beginning of their names. */
     public Following<E> streamsWithPrefix(String prefix) {
         return new Following<>(
-                client, types, new Selection(null, 0, prefix, Set.of()), start, onCaughtUp);
+                client, types, new Scope(null, 0, prefix, Set.of()), start, onCaughtUp);
     }
 
     /** Sets where to begin; {@link Positions#START} by default. */
     public Following<E> from(Positions positions) {
-        return new Following<>(client, types, selection, positions, onCaughtUp);
+        return new Following<>(client, types, scope, positions, onCaughtUp);
     }
 
     /** Sets a listener for when all events are handled; then called about once a second. */
     public Following<E> onCaughtUp(Consumer<Positions> listener) {
-        return new Following<>(client, types, selection, start, listener);
+        return new Following<>(client, types, scope, start, listener);
     }
 
     /**
@@ -87,16 +87,16 @@ public final class Following<E> {
      * handler ends the subscription.
      */
     public Subscription start(Consumer<Recorded<E>> handler) {
-        if (selection.stream() != null && !start.equals(Positions.START)) {
+        if (scope.stream() != null && !start.equals(Positions.START)) {
             throw new IllegalArgumentException(
                     "positions are of partitions; a stream goes on at the version of its last event"
                             + " plus 1");
         }
         Positions positions = start.isLatest() ? Calls.await(client.ends()) : start;
         return new Follower(
-                        "the subscription to " + selection,
+                        "the subscription to " + scope,
                         client,
-                        selection,
+                        scope,
                         types.names(),
                         positions,
                         stored -> handler.accept(types.read(stored)),

@@ -1,16 +1,18 @@
 package io.sierra.client;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonMappingException.Reference;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Iterator;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
@@ -22,25 +24,19 @@ public final class JacksonCodec implements Codec {
     /** Reads what has fields that the class lacks. */
     private final ObjectReader passing;
 
+    /** The same, if no field of the class is missing. */
+    private final ObjectReader whole;
+
     /**
      * Uses {@code mapper}, except that decimals in maps always keep their exact value, and fields
      * that a class lacks are always passed over. If a field of the class is missing as well, it may
-     * have been renamed: a mapper that refuses unknown fields and writes all of its own then
-     * refuses the object.
+     * have been renamed: a mapper that refuses unknown fields then refuses the object.
      */
     public JacksonCodec(ObjectMapper mapper) {
         writer = mapper.writer();
         reader = mapper.reader().with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
-        ObjectReader any = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        JsonInclude.Include written =
-                mapper.getSerializationConfig().getDefaultPropertyInclusion().getValueInclusion();
-        boolean isAllWritten =
-                written == JsonInclude.Include.USE_DEFAULTS
-                        || written == JsonInclude.Include.ALWAYS;
-        passing =
-                isAllWritten
-                        ? any.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
-                        : any;
+        passing = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        whole = passing.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
     }
 
     @Override
@@ -78,7 +74,45 @@ public final class JacksonCodec implements Codec {
         try {
             return reader.forType(type).readValue(bytes);
         } catch (UnrecognizedPropertyException e) {
-            return passing.forType(type).readValue(bytes);
+            return readPassing(bytes, type);
         }
+    }
+
+    private <T> T readPassing(byte[] bytes, Class<T> type) throws IOException {
+        try {
+            return whole.forType(type).readValue(bytes);
+        } catch (MismatchedInputException missing) {
+            T value = passing.forType(type).readValue(bytes);
+            if (hasOtherNames(reader.readTree(bytes), reader.readTree(encode(value)))) {
+                throw missing;
+            }
+            return value;
+        }
+    }
+
+    /**
+     * Whether each of two objects has a field that the other lacks. What a class computes is in
+     * both.
+     */
+    private static boolean hasOtherNames(JsonNode stored, JsonNode written) {
+        boolean hasUnknown = false;
+        for (Iterator<String> names = stored.fieldNames(); names.hasNext(); ) {
+            String name = names.next();
+            hasUnknown |= !written.has(name);
+            if (hasOtherNames(stored.path(name), written.path(name))) {
+                return true;
+            }
+        }
+        for (int i = 0; stored.isArray() && i < stored.size(); i++) {
+            if (hasOtherNames(stored.path(i), written.path(i))) {
+                return true;
+            }
+        }
+        for (Iterator<String> names = written.fieldNames(); hasUnknown && names.hasNext(); ) {
+            if (!stored.has(names.next())) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -31,8 +31,8 @@ public final class ParkedEvents {
     /**
      * A parked event.
      *
-     * @param reason the exception. If positions are in the event store, only its class and those of
-     *     its causes: the log has the rest. Null: the event is about to be tried again
+     * @param reason the exception and its root cause. If positions are in the event store, only
+     *     their classes: the log has the rest. Null: the event is about to be tried again
      */
     public record Entry(
             String stream, int partition, long sequence, UUID id, @Nullable String reason) {
@@ -69,6 +69,17 @@ public final class ParkedEvents {
             return text.substring(0, Math.min(text.length(), MAX_REASON))
                     .replaceAll("[\\p{Cntrl}\\p{Cs}]+", " ");
         }
+    }
+
+    /** The text of a failure and of its root cause, which frameworks wrap. */
+    static String reasonOf(Throwable failure) {
+        List<Throwable> causes = Causes.of(failure);
+        Throwable root = causes.get(causes.size() - 1);
+        String text = failure.toString();
+        String beginning = text.substring(0, Math.min(text.length(), MAX_REASON / 2));
+        return beginning.contains(root.getClass().getName())
+                ? text
+                : beginning + "; caused by " + root;
     }
 
     /** All parked events; those of one stream are in their order. */

@@ -16,6 +16,9 @@ final class PartitionWork {
     /** Position at the start. */
     final long start;
 
+    /** The selections whose events are followed. */
+    final Selections selections;
+
     /** Streams that may have parked events. */
     final Set<String> parked = ConcurrentHashMap.newKeySet();
 
@@ -36,13 +39,16 @@ final class PartitionWork {
     private int running;
     private boolean isScheduled;
     private boolean isClosed;
+
+    /** Whether events have to be sent again. */
     private boolean isSetBack;
 
-    /** Event that only a newer program can read; nothing is received from there on. */
-    private @Nullable StoredEvent newer;
+    /** Event that only another release can handle; nothing is received from there on. */
+    private @Nullable StoredEvent foreign;
 
-    PartitionWork(int partition, long stored, MemoryBudget memory) {
+    PartitionWork(int partition, long stored, Selections selections, MemoryBudget memory) {
         this.partition = partition;
+        this.selections = selections;
         this.start = stored;
         this.stored = stored;
         this.received = stored;
@@ -61,24 +67,29 @@ final class PartitionWork {
     }
 
     private boolean isAwaited(StoredEvent event) {
-        return event.sequence() >= received && !isClosed && !isSetBack && newer == null;
+        return event.sequence() >= received && !isClosed && !isSetBack && foreign == null;
     }
 
     /**
-     * Leaves this event and all after it to a newer program; returns false if that was done before.
+     * Leaves this event and all after it to another release; returns false if that was done before.
      */
     synchronized boolean stopBefore(StoredEvent event) {
         if (!isAwaited(event)) {
             return false;
         }
         received = event.sequence();
-        newer = event;
+        foreign = event;
         return true;
+    }
+
+    /** The event that is left to another release; null if there is none. */
+    synchronized @Nullable StoredEvent foreign() {
+        return foreign;
     }
 
     /** Moves past events that were not selected. */
     synchronized void skipTo(long sequence) {
-        if (!isSetBack && newer == null) {
+        if (!isSetBack && foreign == null) {
             received = Math.max(received, sequence);
         }
     }
@@ -86,7 +97,7 @@ final class PartitionWork {
     /** Position from which events have to be sent. */
     synchronized long startAgain() {
         isSetBack = false;
-        newer = null;
+        foreign = null;
         return received;
     }
 
@@ -101,7 +112,7 @@ final class PartitionWork {
 
     /** Time of the first event that waits; null if none does. */
     synchronized @Nullable Long waitingSince() {
-        StoredEvent first = waiting.isEmpty() ? newer : waiting.firstEntry().getValue();
+        StoredEvent first = waiting.isEmpty() ? foreign : waiting.firstEntry().getValue();
         return first == null ? null : first.timestampMillis();
     }
 
@@ -167,6 +178,7 @@ final class PartitionWork {
         } else {
             remove(waiting.headMap(position).values());
             received = Math.max(received, position);
+            isSetBack |= foreign != null && position > foreign.sequence();
         }
         stored = position;
     }

@@ -1,12 +1,10 @@
 package io.sierra.client;
 
-import io.sierra.client.Following.Selection;
 import io.sierra.client.Worker.Retries;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An event whose handler fails is tried again and then parked, with all later events of its
  * stream. Those of other streams go on. {@link #parked} gives access to them.
+ *
+ * <p>Positions belong to a selection: the names and versions of the events, and the prefix. A
+ * release leaves to another one the events that only this selects. What it finds passed over by an
+ * earlier one are {@link MissedEvents}.
  */
 public final class Processor<E> {
     private static final int MAX_NAME = 180;
@@ -32,6 +34,8 @@ public final class Processor<E> {
     private int parallel;
     private Share share;
     private @Nullable DataSource leases;
+    private Duration timeLimit = TimeLimit.DEFAULT;
+    private MissedEvents missed = MissedEvents.FAIL;
     private Retries retries = new Retries(5, Duration.ofSeconds(1));
 
     /** Handles events within a transaction. */
@@ -74,6 +78,8 @@ public final class Processor<E> {
         parallel = other.parallel;
         share = other.share;
         leases = other.leases;
+        timeLimit = other.timeLimit;
+        missed = other.missed;
         retries = other.retries;
     }
 
@@ -86,6 +92,11 @@ public final class Processor<E> {
     /** Selects streams by the beginning of their names. */
     public Processor<E> streamsWithPrefix(String newPrefix) {
         return with(copy -> copy.prefix = newPrefix);
+    }
+
+    /** Sets what becomes of events that an earlier release has passed over; an error by default. */
+    public Processor<E> missedEvents(MissedEvents choice) {
+        return with(copy -> copy.missed = choice);
     }
 
     /**
@@ -123,6 +134,18 @@ public final class Processor<E> {
         return with(copy -> copy.leases = database);
     }
 
+    /**
+     * Sets how long a statement, or a pause between two, may take before the connection counts as
+     * lost; 30 seconds by default. The time doubles for a transaction that needs more.
+     */
+    public Processor<E> timeLimit(Duration limit) {
+        if (limit.compareTo(Duration.ofSeconds(1)) < 0 || limit.compareTo(TimeLimit.MAX) > 0) {
+            throw new IllegalArgumentException(
+                    "a time limit is from a second to an hour, not " + limit);
+        }
+        return with(copy -> copy.timeLimit = limit);
+    }
+
     /** Sets how often an event is tried again; 5 times after 1, 2, 4, … seconds by default. */
     public Processor<E> retry(int times, Duration firstPause) {
         if (times < 0 || firstPause.isNegative()) {
@@ -136,15 +159,17 @@ public final class Processor<E> {
     /**
      * Starts to write the result of events to a database, exactly once: each batch is committed
      * together with the position after it, whatever fails. The database gets the tables {@code
-     * sierra_positions} and {@code sierra_parked}.
+     * sierra_positions}, {@code sierra_selections} and {@code sierra_parked}.
      */
     public Subscription intoSql(DataSource database, SqlHandler<E> handler) {
-        SqlStore store = new SqlStore(database, name).prepared();
+        SqlStore store = new SqlStore(database, timeLimit, name).prepared();
         return start(
+                store,
                 new SqlWorker<>(
                         store,
                         lanes(1),
                         types,
+                        selection(),
                         new Lookup(calls),
                         retries,
                         handler,
@@ -155,10 +180,10 @@ public final class Processor<E> {
      * Starts to handle single events, each at least once: after a crash those of the last second or
      * so come again. Streams are handled side by side, and the events of each in their order.
      *
-     * @param positions database for the tables {@code sierra_positions} and {@code sierra_parked}
+     * @param positions database for the same tables as {@link #intoSql} has
      */
     public Subscription forEach(DataSource positions, EventHandler<E> handler) {
-        return forEach(new SqlStore(positions, name).prepared(), handler);
+        return forEach(new SqlStore(positions, timeLimit, name).prepared(), handler);
     }
 
     /**
@@ -190,10 +215,12 @@ public final class Processor<E> {
 
     private Subscription forEach(ProcessorStore store, EventHandler<E> handler) {
         return start(
+                store,
                 new EventWorker<>(
                         store,
                         lanes(STREAMS_AT_A_TIME),
                         types,
+                        selection(),
                         new Lookup(calls),
                         retries,
                         handler));
@@ -203,21 +230,25 @@ public final class Processor<E> {
         return new Lanes(parallel > 0 ? parallel : normally, name);
     }
 
-    private Subscription start(Worker<E> worker) {
+    private Selection selection() {
+        return new Selection(prefix, types.versionsByName());
+    }
+
+    private Subscription start(ProcessorStore store, Worker<E> worker) {
         return new RunningProcessor(
                         client,
-                        new Selection(null, 0, prefix, Set.of()),
-                        types.names(),
+                        new Registration(client, store, name, selection(), missed),
                         leases == null
                                 ? share
-                                : new Leases(leases, name, client::partitions).prepared(),
+                                : new Leases(leases, timeLimit, name, client::partitions)
+                                        .prepared(),
                         worker)
-                .begin();
+                .begin(/* canRegister= */ !(store instanceof StreamStore) || client.hasConnected());
     }
 
     /** The events that could not be handled, if positions are in this database. */
     public ParkedEvents parked(DataSource positions) {
-        return new ParkedEvents(new SqlStore(positions, name));
+        return new ParkedEvents(new SqlStore(positions, timeLimit, name));
     }
 
     /** The events that could not be handled, if positions are in the event store. */

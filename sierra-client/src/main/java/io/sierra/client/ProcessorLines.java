@@ -9,12 +9,13 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * Positions and parked events as text: the lines {@code position.<partition>} and {@code
- * parked.<partition>.<sequence>}. The latter have id, reason and stream, with a line feed between
- * them.
+ * The state of a processor as text: the lines {@code selections}, {@code position.<partition>} and
+ * {@code parked.<partition>.<sequence>}. The last have id, reason and stream, with a line feed
+ * between them.
  */
 record ProcessorLines(Properties properties) implements ProcessorStore.Changes {
     static final String POSITION = "position.";
+    private static final String SELECTIONS = "selections";
     private static final String PARKED = "parked.";
     private static final Comparator<ParkedEvents.Entry> ORDER =
             Comparator.comparing(ParkedEvents.Entry::partition)
@@ -31,6 +32,16 @@ record ProcessorLines(Properties properties) implements ProcessorStore.Changes {
             }
         }
         return positions;
+    }
+
+    @Override
+    public Selections selections() {
+        return Selections.parse(properties.getProperty(SELECTIONS, ""));
+    }
+
+    @Override
+    public void setSelections(Selections selections) {
+        properties.setProperty(SELECTIONS, selections.toString());
     }
 
     @Override

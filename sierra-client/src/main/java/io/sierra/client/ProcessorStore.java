@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Keeps the positions and the parked events of one processor. */
+/** Keeps the positions, the selections and the parked events of one processor. */
 interface ProcessorStore {
     /** Stores all changes, or none if an exception is thrown. */
     <T> T transact(Transaction<T> transaction) throws Exception;
@@ -26,6 +26,29 @@ interface ProcessorStore {
     interface Changes {
         /** Next sequence to handle, by partition; without those that were never begun. */
         Map<Integer, Long> positions() throws Exception;
+
+        /**
+         * The same after all moves that have begun; others wait for the end of this transaction.
+         */
+        default Map<Integer, Long> lockPositions() throws Exception {
+            return positions();
+        }
+
+        /** The selections, perhaps as they were when the transaction began. */
+        Selections selections() throws Exception;
+
+        /** The selections as they are now. */
+        default Selections latestSelections() throws Exception {
+            return selections();
+        }
+
+        /** The same; other transactions that call this wait for the end of this one. */
+        default Selections lockSelections() throws Exception {
+            return selections();
+        }
+
+        /** Replaces the selections, which are locked. */
+        void setSelections(Selections selections) throws Exception;
 
         /** Begins a partition at position 0. */
         void begin(int partition) throws Exception;
@@ -53,7 +76,7 @@ interface ProcessorStore {
         /** Lets the first parked event of a stream be tried again, if there is one. */
         default void retryFirstOf(int partition, String stream) throws Exception {
             Optional<ParkedEvents.Entry> first = firstOf(partition, stream);
-            if (first.isPresent()) {
+            if (first.isPresent() && remove(first.get())) { // else it was handled meanwhile
                 park(first.get().because(null));
             }
         }

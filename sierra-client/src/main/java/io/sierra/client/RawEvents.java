@@ -62,6 +62,11 @@ final class RawEvents extends EventTypes<RawEvent> {
     }
 
     @Override
+    Map<String, Integer> versionsByName() {
+        return Map.of();
+    }
+
+    @Override
     RawEvent eventOf(StoredEvent stored, Metadata metadata) {
         return new RawEvent(stored.name(), stored.payload());
     }

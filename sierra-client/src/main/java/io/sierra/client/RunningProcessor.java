@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-import io.sierra.client.Following.Selection;
+import io.sierra.client.Following.Scope;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -33,18 +33,23 @@ final class RunningProcessor extends Subscription {
     /** Pause between questions about the progress of another instance. */
     private static final long ASK_MILLIS = 50;
 
+    /** Longest wait of a start for older releases to be told. */
+    private static final long REGISTER_MILLIS = 5_000;
+
     private final SierraClient client;
-    private final Selection selection;
-    private final List<String> names;
+    private final Registration registration;
     private final Share share;
     private final Worker<?> worker;
     private final Thread thread;
     private final MemoryBudget memory = new MemoryBudget();
+    private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final CountDownLatch closing = new CountDownLatch(1);
     private final CountDownLatch end = new CountDownLatch(1);
 
     /** The partitions of this instance. Only its thread changes them. */
     private final Map<Integer, PartitionWork> partitions = new ConcurrentHashMap<>();
+
+    private volatile Selections selections = Selections.NONE; // only its thread changes them
 
     private volatile @Nullable Follower follower; // only its thread changes it
 
@@ -66,23 +71,30 @@ final class RunningProcessor extends Subscription {
     private volatile @Nullable RuntimeException failure;
 
     RunningProcessor(
-            SierraClient client,
-            Selection selection,
-            List<String> names,
-            Share share,
-            Worker<?> worker) {
+            SierraClient client, Registration registration, Share share, Worker<?> worker) {
         this.client = client;
-        this.selection = selection;
-        this.names = names;
+        this.registration = registration;
         this.share = share;
         this.worker = worker;
         this.thread = new Thread(this::run, "sierra-" + worker.lanes.name);
         thread.setDaemon(true);
     }
 
-    RunningProcessor begin() {
+    /**
+     * Starts, and returns when older releases no longer pass over the events of this one: the
+     * program may append such events next.
+     *
+     * @param canRegister false: returns at once, because the selections are in a store that is away
+     */
+    RunningProcessor begin(boolean canRegister) {
         client.register(this);
         thread.start();
+        try {
+            var unused =
+                    firstAttempt.await(canRegister ? REGISTER_MILLIS : 0, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
         return this;
     }
 
@@ -91,9 +103,9 @@ final class RunningProcessor extends Subscription {
             do {
                 tick();
             } while (!closing.await(TICK_MILLIS, TimeUnit.MILLISECONDS));
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             LOG.log(Level.ERROR, name() + " has ended", e);
-            failure = e;
+            failure = Causes.unchecked(e);
         } catch (InterruptedException e) {
             // an interrupt is meant to end this thread
         }
@@ -118,12 +130,17 @@ final class RunningProcessor extends Subscription {
         }
         requireSameStore();
         try {
+            if (!renewSelections()) {
+                return;
+            }
             if (renewPartitions()) {
                 follow();
             }
             worker.onTick(partitions);
             failedTicks = 0;
             obstacle = "";
+        } catch (MissedEventsException e) {
+            throw e;
         } catch (Exception e) {
             failedTicks++;
             obstacle = "positions: " + e;
@@ -159,9 +176,47 @@ final class RunningProcessor extends Subscription {
         }
     }
 
+    /** Returns whether this release may handle events, which it does unless it is closed before. */
+    private boolean renewSelections() throws Exception {
+        while (closing.getCount() > 0) {
+            Selections present;
+            try {
+                present = registration.renew();
+            } finally {
+                firstAttempt.countDown();
+            }
+            if (!present.equals(selections)) {
+                adopt(present);
+            }
+            if (present.allow(registration.mine)) {
+                return true;
+            }
+            obstacle = "the search for missed events";
+            registration.check(present, closing);
+        }
+        return false;
+    }
+
+    /** Goes back to the stored positions: what was passed over since may be selected now. */
+    private void adopt(Selections present) {
+        unfollow();
+        leave(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS);
+        if (present.exceed(registration.mine) && !knowsLess()) {
+            LOG.log(
+                    Level.INFO,
+                    "{0} knows less than another release, and leaves the work to it",
+                    name());
+        }
+        selections = present;
+    }
+
+    private boolean knowsLess() {
+        return selections.exceed(registration.mine);
+    }
+
     /** Returns whether other events have to be followed. */
     private boolean renewPartitions() throws Exception {
-        Set<Integer> mine = share.renew();
+        Set<Integer> mine = share.renew(knowsLess());
         Set<Integer> lost = new TreeSet<>(partitions.keySet());
         lost.removeAll(mine);
         Set<Integer> added = new TreeSet<>(mine);
@@ -173,7 +228,7 @@ final class RunningProcessor extends Subscription {
         unfollow();
         leave(lost, HANDOVER_MILLIS);
         if (!added.isEmpty()) {
-            partitions.putAll(worker.open(added, memory));
+            partitions.putAll(worker.open(added, selections, memory));
             ends = client.ends();
         }
         return true;
@@ -212,8 +267,8 @@ final class RunningProcessor extends Subscription {
                     new Follower(
                                     /* name= */ "",
                                     client,
-                                    new Selection(null, 0, selection.prefix(), start.keySet()),
-                                    names,
+                                    new Scope(null, 0, selections.prefix(), start.keySet()),
+                                    selections.names(),
                                     new Positions(start),
                                     this::onEvent,
                                     this::onPositions)
@@ -234,7 +289,7 @@ final class RunningProcessor extends Subscription {
 
     private void onEvent(StoredEvent event) {
         PartitionWork work = partitions.get(event.partition());
-        if (work != null && worker.canRead(work, event) && work.add(event)) {
+        if (work != null && worker.takes(work, event) && work.add(event)) {
             worker.onEvent(work, event);
             memory.await();
         }
@@ -259,6 +314,7 @@ final class RunningProcessor extends Subscription {
             worker.lanes.end();
             leave(Set.copyOf(partitions.keySet()), Long.MAX_VALUE / 1_000_000);
             try {
+                registration.end(selections);
                 worker.end();
                 share.end();
             } catch (Exception e) {
@@ -273,10 +329,15 @@ final class RunningProcessor extends Subscription {
             return State.ended(failure);
         }
         Follower current = follower;
-        if (!obstacle.isEmpty()) {
-            return State.waiting(obstacle);
+        String reason = obstacle.isEmpty() ? worker.obstacle(partitions.values()) : obstacle;
+        if (!reason.isEmpty()) {
+            return State.waiting(reason);
         }
-        return current == null ? State.waiting("partitions") : current.state();
+        if (current == null) {
+            return State.waiting(
+                    knowsLess() ? "the end of a release that knows more" : "partitions");
+        }
+        return current.state();
     }
 
     @Override
@@ -303,6 +364,9 @@ final class RunningProcessor extends Subscription {
     }
 
     private boolean isPast(Appended appended) {
+        if (!selections.allow(registration.mine)) {
+            return false; // it may be a missed event
+        }
         PartitionWork work = partitions.get(appended.partition());
         try {
             long done = work == null ? worker.position(appended.partition()) : work.done();

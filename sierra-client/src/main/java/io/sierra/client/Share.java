@@ -8,8 +8,12 @@ import java.util.stream.IntStream;
 
 /** The partitions that one instance of a processor handles. */
 interface Share {
-    /** Renews the share; called about once a second. */
-    Set<Integer> renew() throws Exception;
+    /**
+     * Renews the share; called about once a second.
+     *
+     * @param knowsLess whether there is a release that handles more events
+     */
+    Set<Integer> renew(boolean knowsLess) throws Exception;
 
     /** Leaves the share to others. */
     void end() throws Exception;
@@ -22,7 +26,7 @@ interface Share {
     static Share of(IntSupplier partitions, int index, int of) {
         return new Share() {
             @Override
-            public Set<Integer> renew() {
+            public Set<Integer> renew(boolean knowsLess) {
                 return part(partitions.getAsInt(), index, of);
             }
 

@@ -144,6 +144,10 @@ public final class SierraClient implements AutoCloseable {
         return calls.partitions();
     }
 
+    boolean hasConnected() {
+        return calls.hasConnected();
+    }
+
     Connector connector() {
         return connector;
     }

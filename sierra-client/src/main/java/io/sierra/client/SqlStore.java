@@ -1,8 +1,10 @@
 package io.sierra.client;
 
 import io.sierra.client.Database.Table;
+import io.sierra.client.Processor.SqlHandler;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,17 +12,18 @@ import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
 
-/** Positions and parked events in the application's database. */
+/** Positions, selections and parked events in the application's database. */
 final class SqlStore implements ProcessorStore {
     private static final String WHERE = " WHERE processor = ? AND partition_id = ?";
 
     private final Database database;
     private final String processor;
 
-    SqlStore(DataSource database, String processor) {
+    SqlStore(DataSource database, Duration timeLimit, String processor) {
         this.database =
                 new Database(
                         database,
+                        timeLimit,
                         Table.SIERRA_POSITIONS,
                         Table.SIERRA_PARKED,
                         Table.SIERRA_SELECTIONS);
@@ -41,30 +44,107 @@ final class SqlStore implements ProcessorStore {
 
     @Override
     public <T> T transact(Transaction<T> transaction) throws Exception {
-        return transact((connection, changes) -> transaction.run(changes));
+        return transact(newLimit(), (connection, changes) -> transaction.run(changes));
     }
 
-    <T> T transact(SqlTransaction<T> transaction) throws Exception {
+    TimeLimit newLimit() {
+        return database.newLimit();
+    }
+
+    <T> T transact(TimeLimit limit, SqlTransaction<T> transaction) throws Exception {
         return database.transact(
-                connection -> transaction.run(connection, new Rows(connection, processor)));
+                limit,
+                connection ->
+                        transaction.run(
+                                connection,
+                                new Rows(connection, database.dialect(connection), processor)));
     }
 
     /** The tables within a transaction. */
-    record Rows(Connection connection, String processor) implements Changes {
-        /** Lets the other transactions that call this wait for the end of this one. */
-        void excludeOthers() throws SQLException {
-            if (Database.query(
-                            connection,
-                            row -> row.getString(1),
-                            "SELECT selection FROM sierra_selections WHERE processor = ? FOR"
-                                    + " UPDATE",
-                            processor)
-                    .isEmpty()) {
-                Database.update(
-                        connection,
-                        "INSERT INTO sierra_selections (processor, selection) VALUES (?, '')",
-                        processor);
+    record Rows(Connection connection, Dialect dialect, String processor) implements Changes {
+        /**
+         * Calls a handler.
+         *
+         * @throws SQLException if it has passed over an error that rolled the transaction back, as
+         *     a deadlock does. PostgreSQL refuses the next statement then; others begin a new
+         *     transaction
+         */
+        <E> void call(SqlHandler<E> handler, List<Recorded<E>> events) throws Exception {
+            if (dialect.keepsTransactions()) {
+                handler.handle(connection, events);
+                return;
             }
+            // A row, not a savepoint, which CREATE TABLE would remove.
+            String mark = "transaction " + UUID.randomUUID();
+            insertSelections(mark);
+            handler.handle(connection, events);
+            if (Database.update(
+                            connection, "DELETE FROM sierra_selections WHERE processor = ?", mark)
+                    == 0) {
+                throw new SQLException(
+                        "the transaction was rolled back within the handler", "40000");
+            }
+        }
+
+        private void insertSelections(String name) throws SQLException {
+            Database.update(
+                    connection,
+                    "INSERT INTO sierra_selections (processor, selection) VALUES (?, '')",
+                    name);
+        }
+
+        private Optional<Selections> readSelections(String lock) throws SQLException {
+            return Database.query(
+                            connection,
+                            row -> Selections.parse(row.getString(1)),
+                            "SELECT selection FROM sierra_selections WHERE processor = ?" + lock,
+                            processor)
+                    .stream()
+                    .findFirst();
+        }
+
+        @Override
+        public Selections selections() throws SQLException {
+            return readSelections("").orElse(Selections.NONE);
+        }
+
+        @Override
+        public Selections latestSelections() throws SQLException {
+            return readSelections(dialect.latestRead()).orElse(Selections.NONE);
+        }
+
+        @Override
+        public Selections lockSelections() throws SQLException {
+            // An update, not FOR UPDATE: a transaction whose snapshot is older than the commit of
+            // the one before it then fails.
+            Database.update(
+                    connection,
+                    "UPDATE sierra_selections SET selection = selection WHERE processor = ?",
+                    processor);
+            Optional<Selections> locked = readSelections(dialect.latestRead());
+            if (locked.isEmpty()) {
+                insertSelections(processor);
+            }
+            return locked.orElse(Selections.NONE);
+        }
+
+        @Override
+        public void setSelections(Selections selections) throws SQLException {
+            Database.update(
+                    connection,
+                    "UPDATE sierra_selections SET selection = ? WHERE processor = ?",
+                    selections.toString(),
+                    processor);
+        }
+
+        @Override
+        public Map<Integer, Long> lockPositions() throws SQLException {
+            // An update, not FOR UPDATE: it also fails moves that have an older snapshot.
+            Database.update(
+                    connection,
+                    "UPDATE sierra_positions SET next_sequence = next_sequence WHERE processor = ?",
+                    processor);
+            return positions();
         }
 
         @Override
@@ -82,11 +162,15 @@ final class SqlStore implements ProcessorStore {
 
         /** Next sequence to handle; -1 if the partition was never begun. */
         long position(int partition) throws SQLException {
+            return position(partition, "");
+        }
+
+        private long position(int partition, String lock) throws SQLException {
             List<Long> positions =
                     Database.query(
                             connection,
                             row -> row.getLong(1),
-                            "SELECT next_sequence FROM sierra_positions" + WHERE,
+                            "SELECT next_sequence FROM sierra_positions" + WHERE + lock,
                             processor,
                             partition);
             return positions.isEmpty() ? -1 : positions.get(0);
@@ -104,6 +188,9 @@ final class SqlStore implements ProcessorStore {
 
         @Override
         public boolean move(int partition, long from, long to) throws SQLException {
+            if (from == to) { // drivers of MySQL may count only rows that change
+                return position(partition, " FOR UPDATE") == from;
+            }
             return Database.update(
                             connection,
                             "UPDATE sierra_positions SET next_sequence = ?"

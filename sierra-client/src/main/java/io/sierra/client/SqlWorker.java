@@ -2,9 +2,11 @@ package io.sierra.client;
 
 import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.resp.StoredEvent;
-import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Handles events in batches. The transaction of a batch ends by moving the partition's position. If
@@ -32,15 +34,19 @@ final class SqlWorker<E> extends Worker<E> {
     private final SqlHandler<E> handler;
     private final boolean isParallel;
 
+    /** Limits of the transactions with a handler, by partition. */
+    private final Map<Integer, TimeLimit> limits = new ConcurrentHashMap<>();
+
     SqlWorker(
             SqlStore store,
             Lanes lanes,
             EventTypes<E> types,
+            Selection selection,
             Lookup lookup,
             Retries retries,
             SqlHandler<E> handler,
             boolean isParallel) {
-        super(store, lanes, types, lookup, retries);
+        super(store, lanes, types, selection, lookup, retries);
         this.store = store;
         this.handler = handler;
         this.isParallel = isParallel;
@@ -68,6 +74,9 @@ final class SqlWorker<E> extends Worker<E> {
         private int size = TRANSACTION;
         private int alone;
 
+        /** Whether the handler was called in the present transaction. */
+        private boolean wasCalled;
+
         private Batches(PartitionWork work) {
             this.work = work;
         }
@@ -84,7 +93,9 @@ final class SqlWorker<E> extends Worker<E> {
                 handle(batch);
                 size = Math.min(TRANSACTION, 2 * size);
                 alone = Math.max(0, alone - 1);
-                failures.onSuccess(work);
+                failures.end(work);
+                return 0;
+            } catch (OutdatedException e) {
                 return 0;
             } catch (Throwable e) { // also errors, such as a class that is missing
                 size = Math.max(1, batch.size() / 2); // until the event is found that fails
@@ -98,24 +109,32 @@ final class SqlWorker<E> extends Worker<E> {
         private void handle(List<StoredEvent> events) throws Exception {
             boolean hasParked =
                     events.stream().anyMatch(event -> work.parked.contains(event.stream()));
-            commit(
-                    work,
-                    !isParallel || alone > 0,
-                    hasParked,
-                    (connection, changes) -> {
-                        long start = System.nanoTime();
-                        int done = 0;
-                        do {
-                            int end = Math.min(done + BATCH, events.size());
-                            handle(connection, changes, events.subList(done, end));
-                            done = end;
-                        } while (done < events.size() && System.nanoTime() - start < SHORT_NANOS);
-                        return events.get(done - 1).sequence() + 1;
-                    });
+            wasCalled = false;
+            boolean isCommitted =
+                    commit(
+                            work,
+                            !isParallel || alone > 0,
+                            hasParked,
+                            (connection, changes) -> {
+                                long start = System.nanoTime();
+                                int done = 0;
+                                do {
+                                    int end = Math.min(done + BATCH, events.size());
+                                    handle(changes, events.subList(done, end));
+                                    done = end;
+                                } while (done < events.size()
+                                        && System.nanoTime() - start < SHORT_NANOS
+                                        // Otherwise the next call could commit this one without a
+                                        // position.
+                                        && changes.dialect().keepsTransactions());
+                                return events.get(done - 1).sequence() + 1;
+                            });
+            if (isCommitted && wasCalled) {
+                onSuccess();
+            }
         }
 
-        private void handle(Connection connection, SqlStore.Rows changes, List<StoredEvent> batch)
-                throws Exception {
+        private void handle(SqlStore.Rows changes, List<StoredEvent> batch) throws Exception {
             List<Recorded<E>> events = new ArrayList<>(batch.size());
             for (StoredEvent event : batch) {
                 if (!parkBehind(work, event, changes)) {
@@ -123,7 +142,8 @@ final class SqlWorker<E> extends Worker<E> {
                 }
             }
             if (!events.isEmpty()) {
-                handler.handle(connection, events);
+                changes.call(handler, events);
+                wasCalled = true;
             }
         }
 
@@ -152,8 +172,9 @@ final class SqlWorker<E> extends Worker<E> {
      * @param isLocked whether to lock the partition first, so that nobody parks events or tries
      *     them again meanwhile
      * @param transaction returns the new position
+     * @return false if another instance was faster
      */
-    private void commit(
+    private boolean commit(
             PartitionWork work,
             boolean isAlone,
             boolean isLocked,
@@ -161,28 +182,32 @@ final class SqlWorker<E> extends Worker<E> {
             throws Exception {
         long from = work.stored();
         long next =
-                store.transact((connection, changes) -> {
-                    if (isAlone) {
-                        changes.excludeOthers();
-                    }
-                    if (isLocked
-                            ? changes.move(work.partition, from, from)
-                            : changes.position(work.partition) == from) {
-                        long end = transaction.run(connection, changes);
-                        // Last: a statement of the handler may have ended the transaction, as those
-                        // that fail do in PostgreSQL, and CREATE TABLE in H2 and MySQL.
-                        if (changes.move(work.partition, from, end)) {
-                            return end;
-                        }
-                    }
-                    connection.rollback();
-                    return OUTDATED;
-                });
+                store.transact(
+                        limits.computeIfAbsent(work.partition, partition -> store.newLimit()),
+                        (connection, changes) -> {
+                            if (isAlone) { // on the one row that all instances have in common
+                                var unused = changes.lockSelections();
+                            }
+                            if (isLocked
+                                    ? changes.move(work.partition, from, from)
+                                    : changes.position(work.partition) == from) {
+                                long end = transaction.run(connection, changes);
+                                // Last: a statement of the handler may have ended the transaction,
+                                // as those
+                                // that fail do in PostgreSQL, and CREATE TABLE in H2 and MySQL.
+                                if (move(work, from, end, changes)) {
+                                    return end;
+                                }
+                            }
+                            connection.rollback();
+                            return OUTDATED;
+                        });
         if (next == OUTDATED) {
             reopen(work);
         } else {
             work.moveTo(next);
         }
+        return next != OUTDATED;
     }
 
     @Override
@@ -205,8 +230,13 @@ final class SqlWorker<E> extends Worker<E> {
                 !isParallel,
                 /* isLocked= */ true,
                 (connection, changes) -> {
-                    if (changes.remove(entry)) {
-                        handler.handle(connection, List.of(event));
+                    if (changes.firstOf(work.partition, entry.stream())
+                            .equals(Optional.of(entry))) {
+                        changes.call(handler, List.of(event));
+                        // Last, like a position.
+                        if (!changes.remove(entry)) {
+                            throw new OutdatedException();
+                        }
                         changes.retryFirstOf(work.partition, entry.stream());
                     }
                     return work.stored(); // stays

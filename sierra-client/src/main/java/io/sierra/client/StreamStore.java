@@ -142,8 +142,12 @@ final class StreamStore implements ProcessorStore {
                         "the positions in stream %s were erased: another version of the processor begins anew"
                                 .formatted(stream));
             }
+            Selections before = new ProcessorLines(properties).selections();
             properties = new Properties();
             properties.load(new StringReader(new String(state.payload(), UTF_8)));
+            if (!new ProcessorLines(properties).selections().equals(before)) {
+                unsaved.clear(); // they may have passed over events of the new release
+            }
             version = last.get(0).version();
             storedPositions = new ProcessorLines(properties).positions();
         }

@@ -3,15 +3,18 @@ package io.sierra.client;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,7 @@ abstract class Worker<E> {
     final Lanes lanes;
     private final ProcessorStore store;
     private final EventTypes<E> types;
+    private final Selection selection;
     private final Lookup lookup;
     private final Retries retries;
     private final AtomicLong retried = new AtomicLong();
@@ -34,8 +38,14 @@ abstract class Worker<E> {
     /** Number of tasks whose last attempt failed. */
     private final AtomicInteger failing = new AtomicInteger();
 
-    /** Whether operators know that some of them wait. */
-    private final AtomicBoolean isTold = new AtomicBoolean();
+    /** The failure for which some of them wait, if operators know of it. */
+    private final AtomicReference<String> told = new AtomicReference<>("");
+
+    /** Names of the events for another release that operators know of. */
+    private final Set<String> toldNames = ConcurrentHashMap.newKeySet();
+
+    /** Why parked events that are to be tried again wait; empty if they do not. */
+    private final AtomicReference<String> retryObstacle = new AtomicReference<>("");
 
     private volatile int parked;
 
@@ -52,10 +62,17 @@ abstract class Worker<E> {
         }
     }
 
-    Worker(ProcessorStore store, Lanes lanes, EventTypes<E> types, Lookup lookup, Retries retries) {
+    Worker(
+            ProcessorStore store,
+            Lanes lanes,
+            EventTypes<E> types,
+            Selection selection,
+            Lookup lookup,
+            Retries retries) {
         this.store = store;
         this.lanes = lanes;
         this.types = types;
+        this.selection = selection;
         this.lookup = lookup;
         this.retries = retries;
     }
@@ -77,26 +94,52 @@ abstract class Worker<E> {
         return types.read(event);
     }
 
-    /** Whether this program knows the event's version; otherwise the partition waits before it. */
-    boolean canRead(PartitionWork work, StoredEvent event) {
-        if (!types.isNewer(event)) {
+    /**
+     * Whether this release handles an event. If only another one can, the partition waits there.
+     */
+    boolean takes(PartitionWork work, StoredEvent event) {
+        if (knows(event)) {
             return true;
         }
-        if (work.stopBefore(event)) {
-            LOG.log(
-                    Level.WARNING,
-                    "{0} waits for a newer program: event {1} of stream {2} has a version that this"
-                            + " one does not know",
-                    lanes.name,
-                    Long.toString(event.version()),
-                    event.stream());
+        if (!event.isErased()
+                && work.selections.select(event)
+                && work.stopBefore(event)
+                && toldNames.add(event.name())) {
+            LOG.log(Level.WARNING, "{0} waits for {1}", lanes.name, describeForeign(event));
         }
         return false;
     }
 
+    /** Notes that a handler has done its work, so whatever else fails has a cause of its own. */
+    final void onSuccess() {
+        successes.incrementAndGet();
+    }
+
+    private boolean knows(StoredEvent event) {
+        return selection.selects(event) && !types.isNewer(event);
+    }
+
+    private static String describeForeign(StoredEvent event) {
+        return "a release that knows event %d of stream %s, a %s"
+                .formatted(event.version(), event.stream(), event.name());
+    }
+
+    /** What keeps events from being handled; empty if nothing does. */
+    String obstacle(Collection<PartitionWork> partitions) {
+        String failure = told.get().isEmpty() ? retryObstacle.get() : told.get();
+        return !failure.isEmpty()
+                ? failure
+                : partitions.stream()
+                        .map(PartitionWork::foreign)
+                        .filter(Objects::nonNull)
+                        .map(Worker::describeForeign)
+                        .findFirst()
+                        .orElse("");
+    }
+
     /** Begins partitions at their stored positions. */
-    Map<Integer, PartitionWork> open(Set<Integer> partitions, MemoryBudget memory)
-            throws Exception {
+    Map<Integer, PartitionWork> open(
+            Set<Integer> partitions, Selections selections, MemoryBudget memory) throws Exception {
         return store.transact(changes -> {
             Map<Integer, PartitionWork> works = new TreeMap<>();
             Map<Integer, Long> positions = changes.positions();
@@ -106,7 +149,7 @@ abstract class Worker<E> {
                     changes.begin(partition);
                     position = 0L;
                 }
-                works.put(partition, new PartitionWork(partition, position, memory));
+                works.put(partition, new PartitionWork(partition, position, selections, memory));
             }
             readParked(changes, works);
             return works;
@@ -160,7 +203,8 @@ abstract class Worker<E> {
     /**
      * Failures of a lane's task. An event is parked if it fails while others succeed: only then it
      * is sure that the cause is not elsewhere, such as a table that is missing or a service that is
-     * down.
+     * down. An event that is the only one to fail is parked without that proof, unless the database
+     * may be to blame: the events behind it in its partition may be the only others.
      */
     final class Failures {
         private static final long TRANSIENT_PAUSE_MILLIS = 200;
@@ -189,16 +233,11 @@ abstract class Worker<E> {
             }
         }
 
-        void onSuccess(PartitionWork work) {
-            successes.incrementAndGet();
-            end(work);
-        }
-
         /** Forgets what has failed: it is handled, parked, or another instance's. */
         void end(PartitionWork work) {
             if (failed != null) {
                 failed = null;
-                if (failing.decrementAndGet() == 0 && isTold.getAndSet(false)) {
+                if (failing.decrementAndGet() == 0 && !told.getAndSet("").isEmpty()) {
                     LOG.log(Level.INFO, "{0} goes on at {1}", lanes.name, work);
                 }
             }
@@ -231,7 +270,9 @@ abstract class Worker<E> {
         }
 
         private long await(PartitionWork work, Throwable reason, long pauseMillis) {
-            boolean isNews = System.nanoTime() - startNanos > TOLD_NANOS && !isTold.getAndSet(true);
+            boolean isNews =
+                    System.nanoTime() - startNanos > TOLD_NANOS
+                            && told.getAndSet(work + ": " + reason).isEmpty();
             LOG.log(
                     isNews ? Level.WARNING : Level.DEBUG,
                     "{0} waits at {1}: {2}",
@@ -249,13 +290,14 @@ abstract class Worker<E> {
                 retried.incrementAndGet();
                 return retries.pauseMillis(count);
             }
-            if (successes.get() == successesBefore && failing.get() > 1) {
+            if (successes.get() == successesBefore
+                    && (failing.get() > 1 || Database.isUnclear(reason))) {
                 long pause = Math.min(MAX_PAUSE_MILLIS, retries.pauseMillis(count));
                 return await(work, reason, Math.max(TRANSIENT_PAUSE_MILLIS, pause));
             }
             try {
                 work.parked.add(event.stream());
-                park(work, event, reason.toString());
+                park(work, event, ParkedEvents.reasonOf(reason));
                 LOG.log(Level.ERROR, lanes.name + " has parked stream " + event.stream(), reason);
                 end(work);
                 return 0;
@@ -267,8 +309,10 @@ abstract class Worker<E> {
 
     /** Whether a failure is about a database or the event store, not about the event. */
     static boolean isTransient(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof UnavailableException || cause instanceof OutcomeUnknownException) {
+        for (Throwable cause : Causes.of(failure)) {
+            if (cause instanceof UnavailableException
+                    || cause instanceof OutcomeUnknownException
+                    || cause instanceof OutdatedException) {
                 return true;
             }
         }
@@ -278,7 +322,7 @@ abstract class Worker<E> {
     /** Stores positions, and tries parked events again; called about once a second. */
     void onTick(Map<Integer, PartitionWork> partitions) throws Exception {
         for (PartitionWork work : partitions.values()) {
-            if (work.done() > work.stored()) {
+            if (work.done() > work.stored() || work.foreign() != null) {
                 lanes.addIfFree(
                         work.partition,
                         () -> {
@@ -292,6 +336,9 @@ abstract class Worker<E> {
                     parked = changes.countParked();
                     return changes.toRetry();
                 });
+        if (toRetry.stream().noneMatch(entry -> partitions.containsKey(entry.partition()))) {
+            retryObstacle.set("");
+        }
         for (ParkedEvents.Entry entry : toRetry) {
             PartitionWork work = partitions.get(entry.partition());
             if (work != null && work.retrying.add(entry.stream())) {
@@ -318,22 +365,48 @@ abstract class Worker<E> {
     }
 
     void savePosition(PartitionWork work) {
+        long from = work.stored(); // once: a lane may find a later one meanwhile
         long done = work.done();
-        if (done > work.stored()) {
-            try {
-                if (store.transact(changes -> changes.move(work.partition, work.stored(), done))) {
+        try {
+            if (done > from) {
+                if (store.transact(changes -> move(work, from, done, changes))) {
                     work.moveTo(done);
                 } else {
                     reopen(work);
                 }
-            } catch (Exception e) {
-                LOG.log(
-                        Level.DEBUG,
-                        "{0} cannot store the position of {1}: {2}",
-                        lanes.name,
-                        work,
-                        e);
+            } else if (work.foreign() != null && position(work.partition) != done) {
+                reopen(work); // the other release has been there
             }
+        } catch (Exception e) {
+            LOG.log(Level.DEBUG, "{0} cannot store the position of {1}: {2}", lanes.name, work, e);
+        }
+    }
+
+    /**
+     * Moves a position; returns false if it is another one by now.
+     *
+     * @throws OutdatedException if there are other selections by now: the events that were passed
+     *     over may belong to one of them
+     */
+    static boolean move(PartitionWork work, long from, long to, ProcessorStore.Changes changes)
+            throws Exception {
+        if (!changes.move(work.partition, from, to)) {
+            return false;
+        }
+        // After the move, whose lock makes a new release wait before it reads the positions.
+        if (!changes.latestSelections().equals(work.selections)) {
+            work.close(); // the next tick opens it again
+            throw new OutdatedException();
+        }
+        return true;
+    }
+
+    /** Rolls a transaction back because somebody else has changed what it rests on. */
+    static final class OutdatedException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        OutdatedException() {
+            super("somebody else has changed the selections or the parked events");
         }
     }
 
@@ -350,13 +423,19 @@ abstract class Worker<E> {
                     return 0;
                 }
             } catch (Throwable e) { // the next tick begins again
-                LOG.log(Level.DEBUG, "{0} cannot retry stream {1}: {2}", lanes.name, stream, e);
+                onRetryWaits(stream, e.toString());
             } finally {
                 work.end();
             }
         }
         work.retrying.remove(stream);
         return Lanes.DONE;
+    }
+
+    private void onRetryWaits(String stream, String reason) {
+        String obstacle = "parked stream " + stream + ": " + reason;
+        boolean isNews = retryObstacle.getAndSet(obstacle).isEmpty();
+        LOG.log(isNews ? Level.WARNING : Level.DEBUG, "{0} waits at {1}", lanes.name, obstacle);
     }
 
     /** Removes a parked event, unless that was done before, and lets the next one be tried. */
@@ -381,10 +460,13 @@ abstract class Worker<E> {
                     lookup.find(entry.id())
                             .orElseThrow(
                                     () -> new IllegalStateException("no node shows the event"));
-            if (types.shows(event)) {
+            if (!types.shows(event)) {
+                removeParked(entry);
+            } else if (knows(event)) {
                 handleParked(work, entry, read(event));
             } else {
-                removeParked(entry);
+                onRetryWaits(stream, describeForeign(event));
+                return false;
             }
             return true;
         } catch (Throwable e) { // also errors, such as a class that is missing
@@ -394,7 +476,7 @@ abstract class Worker<E> {
             LOG.log(Level.ERROR, lanes.name + " keeps stream " + stream + " parked", e);
             store.transact(changes -> {
                 if (changes.remove(entry)) {
-                    changes.park(entry.because(e.toString()));
+                    changes.park(entry.because(ParkedEvents.reasonOf(e)));
                 }
                 return true;
             });

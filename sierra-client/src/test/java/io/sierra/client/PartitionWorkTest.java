@@ -7,7 +7,8 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class PartitionWorkTest {
-    private final PartitionWork work = new PartitionWork(3, 10, new MemoryBudget());
+    private final PartitionWork work =
+            new PartitionWork(3, 10, Selections.NONE, new MemoryBudget());
 
     private static StoredEvent event(long sequence) {
         byte[] nothing = {};

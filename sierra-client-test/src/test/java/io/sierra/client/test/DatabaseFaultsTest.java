@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.sierra.client.Appended;
+import io.sierra.client.ParkedEvents;
 import io.sierra.client.Processor;
 import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.Recorded;
@@ -15,6 +16,8 @@ import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -22,9 +25,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -276,17 +282,17 @@ class DatabaseFaultsTest {
                 };
         Queue<Connection> free = new ConcurrentLinkedQueue<>();
         List<Long> limits = new CopyOnWriteArrayList<>();
-        try (Subscription running =
+        Subscription running =
                 customers.intoSql(
                         FaultyDatabase.pool(database, free),
                         (transaction, _) -> {
                             limits.add(number(transaction, limit));
                             limits.add((long) transaction.getNetworkTimeout());
-                        })) {
+                        });
+        try (running) {
             awaitPast(running, place(1));
-            running.close();
-            running.join();
         }
+        running.join();
         assertThat(limits).first().isEqualTo(30_000L);
         assertThat(limits).last().isEqualTo(kind.equals("H2") ? 0L : 30_000L);
         assertThat(free).isNotEmpty();
@@ -299,6 +305,182 @@ class DatabaseFaultsTest {
                 }
             }
         }
+    }
+
+    /** The first instance stands still within a transaction, as if its machine were lost. */
+    @Test
+    void abandonedTransaction_isEndedByTheDatabase() throws Exception {
+        assumeTrue(!kind.equals("H2"));
+        CountDownLatch isLost = new CountDownLatch(1);
+        CountDownLatch isBack = new CountDownLatch(1);
+        Processor<Orders.Event> limited = customers.timeLimit(Duration.ofSeconds(2));
+        List<Appended> stored = place(4);
+        Subscription lost =
+                limited.intoSql(
+                        database,
+                        (transaction, events) -> {
+                            count(transaction, events);
+                            isLost.countDown();
+                            isBack.await();
+                        });
+        try (lost) {
+            isLost.await();
+            try (Subscription other = limited.intoSql(database, DatabaseFaultsTest::count)) {
+                awaitPast(other, stored);
+            }
+        } finally {
+            isBack.countDown();
+        }
+        lost.join();
+        assertCounted(4);
+    }
+
+    /** The database's machine is replaced: open connections are silent, and new ones work. */
+    @Test
+    void silentConnection_isReplaced() throws Exception {
+        assumeTrue(kind.equals("PostgreSQL"));
+        PGSimpleDataSource direct = (PGSimpleDataSource) database;
+        try (Wire wire =
+                new Wire(
+                        new InetSocketAddress(
+                                InetAddress.getLoopbackAddress(), direct.getPortNumbers()[0]))) {
+            PGSimpleDataSource balanced = new PGSimpleDataSource();
+            balanced.setURL(
+                    "jdbc:postgresql://%s/postgres?user=postgres&loginTimeout=5"
+                            .formatted(wire.address()));
+            AtomicBoolean isReplaced = new AtomicBoolean();
+            try (Subscription running =
+                    customers
+                            .timeLimit(Duration.ofSeconds(2))
+                            .intoSql(
+                                    balanced,
+                                    (transaction, events) -> {
+                                        if (!isReplaced.getAndSet(true)) {
+                                            wire.silence();
+                                        }
+                                        count(transaction, events);
+                                    })) {
+                awaitPast(running, place(4));
+            }
+        }
+        assertCounted(4);
+    }
+
+    private List<Appended> placeOne() {
+        return List.of(
+                orders.append(
+                        "a", ExpectedVersion.any(), new Orders.Placed("c", BigDecimal.TEN, "EUR")));
+    }
+
+    @Test
+    void handlerThatNeedsMoreThanTheLimit_getsIt() throws SQLException {
+        assumeTrue(!kind.equals("H2"));
+        try (Subscription running =
+                customers
+                        .timeLimit(Duration.ofSeconds(1))
+                        .intoSql(
+                                database,
+                                (transaction, events) -> {
+                                    TimeUnit.MILLISECONDS.sleep(1500);
+                                    count(transaction, events);
+                                })) {
+            awaitPast(running, placeOne());
+        }
+        assertThat(number("SELECT orders FROM customers")).isOne();
+    }
+
+    /** A deadlock does that in H2 and MariaDB, and the handler may pass over its error. */
+    @Test
+    void transactionThatIsRolledBackWithinTheHandler_isRepeated() throws SQLException {
+        assumeTrue(!kind.equals("PostgreSQL"));
+        AtomicBoolean wasVictim = new AtomicBoolean();
+        try (Subscription running =
+                customers.intoSql(
+                        database,
+                        (transaction, events) -> {
+                            count(transaction, events);
+                            if (!wasVictim.getAndSet(true)) {
+                                transaction.rollback();
+                            }
+                        })) {
+            awaitPast(running, place(2));
+        }
+        assertCounted(2);
+    }
+
+    @Test
+    void handlerThatNumbersRows_isExact_ifThePoolHasSnapshots() throws SQLException {
+        TestDatabases.run(database, "CREATE TABLE invoices (serial INT)");
+        DataSource pool = FaultyDatabase.isolated(database, Connection.TRANSACTION_REPEATABLE_READ);
+        SqlHandler<Orders.Event> handler =
+                (transaction, _) -> {
+                    long last = number(transaction, "SELECT MAX(serial) FROM invoices");
+                    TimeUnit.MILLISECONDS.sleep(20); // the other instance begins meanwhile
+                    update(transaction, "INSERT INTO invoices VALUES (?)", last + 1);
+                };
+        try (Subscription one = customers.share(0, 2).intoSql(pool, handler);
+                var _ = customers.share(1, 2).intoSql(pool, handler)) {
+            awaitPast(one, place(32));
+        }
+        assertThat(number("SELECT MAX(serial) FROM invoices"))
+                .isEqualTo(number("SELECT COUNT(*) FROM invoices"));
+    }
+
+    @Test
+    void parkedEvent_countsOnce_ifItIsRetriedAgainMeanwhile() throws Exception {
+        AtomicBoolean isMended = new AtomicBoolean();
+        CountDownLatch isHandling = new CountDownLatch(1);
+        ParkedEvents parked = customers.parked(database);
+        try (Subscription running =
+                customers.intoSql(
+                        database,
+                        (transaction, events) -> {
+                            update(
+                                    transaction,
+                                    "CREATE TABLE IF NOT EXISTS mails (name VARCHAR(64))");
+                            if (!isMended.get()) {
+                                throw new IllegalStateException(
+                                        "wrapped", new NoSuchElementException());
+                            }
+                            count(transaction, events);
+                            isHandling.countDown();
+                            TimeUnit.MILLISECONDS.sleep(300);
+                        })) {
+            awaitPast(running, placeOne());
+            parked.retry("a");
+            ProcessorTest.await(() -> parked.list().getFirst().reason() != null);
+            assertThat(parked.list().getFirst().reason())
+                    .isEqualTo(
+                            "java.lang.IllegalStateException: wrapped; caused by"
+                                    + " java.util.NoSuchElementException");
+            isMended.set(true);
+            parked.retry("a");
+            isHandling.await();
+            parked.retry("a");
+            ProcessorTest.await(() -> parked.list().isEmpty());
+        }
+        assertThat(number("SELECT orders FROM customers")).isOne();
+    }
+
+    @Test
+    void loneEvent_isNotParked_forAnErrorOfTheDatabaseThatTellsNothing() throws SQLException {
+        AtomicBoolean isMended = new AtomicBoolean();
+        try (Subscription running =
+                customers.intoSql(
+                        database,
+                        (transaction, events) -> {
+                            if (!isMended.get()) {
+                                throw new SQLException("größe");
+                            }
+                            count(transaction, events);
+                        })) {
+            List<Appended> stored = place(1);
+            ProcessorTest.await(() -> running.state().reason().contains("größe"));
+            isMended.set(true);
+            awaitPast(running, stored);
+            ProcessorTest.await(() -> running.state().status() == Subscription.Status.RUNNING);
+        }
+        assertCounted(1);
     }
 
     @Test

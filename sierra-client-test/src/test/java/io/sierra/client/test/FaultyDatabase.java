@@ -38,6 +38,18 @@ final class FaultyDatabase {
                 });
     }
 
+    /** Connections with another isolation level than the default. */
+    static DataSource isolated(DataSource database, int level) {
+        return proxy(
+                DataSource.class,
+                database,
+                (_, open) -> {
+                    Connection connection = (Connection) open.run();
+                    connection.setTransactionIsolation(level);
+                    return connection;
+                });
+    }
+
     /** The same database under another name. */
     static DataSource called(String product, DataSource database) {
         return proxy(

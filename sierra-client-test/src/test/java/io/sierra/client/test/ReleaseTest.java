@@ -154,6 +154,45 @@ class ReleaseTest {
                 .isEqualTo(answer);
     }
 
+    sealed interface Computing {
+        @EventName("OrderPlaced")
+        record Placed(int total) implements Computing {
+            public boolean isLarge() {
+                return total > 1000;
+            }
+        }
+    }
+
+    sealed interface ComputingMore {
+        @EventName("OrderPlaced")
+        record Placed(int total, @Nullable String coupon) implements ComputingMore {
+            public boolean isLarge() {
+                return total > 1000;
+            }
+        }
+    }
+
+    @Test
+    void newField_besideAComputedOne_isNoRenaming() {
+        program(Computing.class).append("a", ExpectedVersion.any(), new Computing.Placed(7));
+        assertThat(program(ComputingMore.class).read("a"))
+                .extracting(Recorded::event)
+                .containsExactly(new ComputingMore.Placed(7, null));
+    }
+
+    @Test
+    void errorInAHandler_endsTheSubscription() {
+        TypedEvents<Old> orders = program(Old.class);
+        orders.append("a", ExpectedVersion.any(), new Old.Placed("c-9", null));
+        Subscription subscription =
+                orders.follow()
+                        .start(_ -> {
+                            throw new NoClassDefFoundError("Coupon");
+                        });
+        assertThatThrownBy(subscription::join).hasCauseInstanceOf(NoClassDefFoundError.class);
+        assertThat(subscription.state().reason()).contains("Coupon");
+    }
+
     sealed interface Renamed {
         @EventName("OrderPlaced")
         record Placed(@Nullable String client) implements Renamed {}
