@@ -8,6 +8,8 @@ import io.sierra.server.groups.PositionStreams;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
@@ -88,6 +90,7 @@ sealed interface OldState {
      * writes them. What else it stores stays as it is.
      */
     record OfProcessor(Properties properties) implements OldState {
+        private static final String SELECTIONS = "selections";
         private static final String POSITION = "position.";
         private static final String PARKED = "parked.";
         private static final Pattern EXCEPTION =
@@ -100,7 +103,19 @@ sealed interface OldState {
 
         @Override
         public boolean selects(String name, String streams) {
-            return true; // only the program knows
+            // A revision, and a line for each selection: order-* OrderPlaced:2 OrderPaid:1
+            List<String> lines = properties.getProperty(SELECTIONS, "").lines().skip(1).toList();
+            return lines.isEmpty() // only the program knows
+                    || lines.stream().anyMatch(line -> selects(line, name, streams));
+        }
+
+        private static boolean selects(String selection, String name, String streams) {
+            List<String> words = List.of(selection.replaceFirst("^\\? ", "").split(" ", -1));
+            String prefix = URLDecoder.decode(words.getFirst().replaceFirst("\\*$", ""), UTF_8);
+            String event = URLEncoder.encode(name, UTF_8) + ":";
+            return (prefix.startsWith(streams) || streams.startsWith(prefix))
+                    && (words.size() == 1
+                            || words.stream().skip(1).anyMatch(word -> word.startsWith(event)));
         }
 
         @Override

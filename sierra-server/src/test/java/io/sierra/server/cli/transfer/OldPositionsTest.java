@@ -83,6 +83,16 @@ final class OldPositionsTest {
     }
 
     @Test
+    void processorThatSelectsNoneOfTheEventsLeft_hasHandledAll() throws IOException {
+        append(PROCESSOR, "ProcessorChanged", "position.9=0\nselections=r\\n* Paid\\:1");
+        append(ORDER, "Placed", "");
+        exportAndStartAnew();
+        CommandRun run = run("import");
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(states(PROCESSOR).getLast()).contains("selections=r");
+    }
+
+    @Test
     void processorThatHasHandledAll_goesOnBehindTheEvents_withItsParkedOnes() throws IOException {
         append(PROCESSOR, "ProcessorChanged", "position.9=0");
         String order = append(ORDER, "Placed", "");
