@@ -12,8 +12,6 @@ import io.sierra.client.TypedEvents;
 import io.sierra.client.UnavailableException;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,12 +68,8 @@ final class ClientScenario {
 
     /** Runs with a projection and a reaction, and cuts their connections to the database. */
     static void runWithProjections(Run run) throws IOException, InterruptedException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
-        try (ProjectionDatabase database = new ProjectionDatabase(run.home(), port)) {
-            run(run, database);
+        try (Postgres postgres = new Postgres(run.home())) {
+            run(run, new ProjectionDatabase(postgres));
         }
     }
 
@@ -152,9 +146,10 @@ final class ClientScenario {
     }
 
     private Consumer startConsumer(Path directory) throws IOException {
-        return database == null
-                ? new Consumer(ConsumerMain.class, directory, stateIn(directory).toString(), nodes)
-                : new Consumer(ProjectionMain.class, directory, database.url(), nodes);
+        List<String> arguments = new ArrayList<>(List.of(nodes));
+        arguments.addFirst(database == null ? stateIn(directory).toString() : database.url());
+        return new Consumer(
+                database == null ? ConsumerMain.class : ProjectionMain.class, directory, arguments);
     }
 
     private static Path stateIn(Path directory) {

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -19,14 +18,16 @@ final class Consumer implements AutoCloseable {
     /**
      * Starts the process.
      *
-     * @param program its main class, which takes its result's place and the nodes
+     * @param program its main class
+     * @param directory for its log
      */
-    Consumer(Class<?> program, Path directory, String place, String... nodes) throws IOException {
+    Consumer(Class<?> program, Path directory, List<String> arguments) throws IOException {
         this.log = directory.resolve("consumer.log");
         command.add(ProcessHandle.current().info().command().orElse("java"));
+        command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")); // starts often
         command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-        command.addAll(List.of(program.getName(), place));
-        command.addAll(Arrays.asList(nodes));
+        command.add(program.getName());
+        command.addAll(arguments);
         process = start();
     }
 
@@ -44,7 +45,13 @@ final class Consumer implements AutoCloseable {
         process = start();
     }
 
-    private void requireAlive() throws IOException {
+    /** Sends SIGSTOP. */
+    void freeze() throws IOException, InterruptedException {
+        requireAlive();
+        Shell.run("/bin/sh", "-c", "kill -STOP " + process.pid());
+    }
+
+    void requireAlive() throws IOException {
         if (!process.isAlive()) {
             throw new Violation("the consumer has ended: " + Files.readString(log));
         }

@@ -5,11 +5,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,46 +12,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** A PostgreSQL with the results of a {@link ProjectionMain}. */
-final class ProjectionDatabase implements AutoCloseable {
+/** The results of a {@link ProjectionMain}. */
+final class ProjectionDatabase {
     /** Beginning of the streams with the payments of an order. */
     static final String PAYMENTS = "payment-";
 
-    private final String script;
-    private final String folder;
-    private final String url;
+    private final Postgres postgres;
 
-    ProjectionDatabase(Path home, int port) throws IOException, InterruptedException {
-        script = home.resolve("bin/test-postgres").toString();
-        folder = Files.createTempDirectory("sierra-postgres").toString();
-        url = Shell.run(script, "start", folder, Integer.toString(port));
-        query("CREATE TABLE copies (stream TEXT, version BIGINT, id TEXT, PRIMARY KEY (id))");
+    ProjectionDatabase(Postgres postgres) throws IOException {
+        this.postgres = postgres;
+        postgres.query(
+                "CREATE TABLE copies (stream TEXT, version BIGINT, id TEXT, PRIMARY KEY (id))");
     }
 
     String url() {
-        return url;
-    }
-
-    /** Returns the rows, their columns separated by blanks. */
-    private List<String> query(String sql) throws IOException {
-        try (Connection connection = DriverManager.getConnection(url);
-                Statement statement = connection.createStatement()) {
-            List<String> rows = new ArrayList<>();
-            if (statement.execute(sql)) {
-                ResultSet results = statement.getResultSet();
-                while (results.next()) {
-                    rows.add(results.getString(1));
-                }
-            }
-            return rows;
-        } catch (SQLException e) {
-            throw new IOException(sql + ": " + e.getMessage(), e);
-        }
+        return postgres.url();
     }
 
     /** Ends the connections of all others. */
     void cutConnections() throws IOException {
-        query(
+        postgres.query(
                 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
                         + " WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()");
     }
@@ -65,7 +40,7 @@ final class ProjectionDatabase implements AutoCloseable {
     Map<String, Long> lastVersions() throws IOException {
         Map<String, Long> versions = new HashMap<>();
         for (String row :
-                query(
+                postgres.query(
                         "SELECT MAX(version) || ' ' || stream FROM copies GROUP BY stream"
                                 + " HAVING COUNT(*) = MAX(version) + 1")) {
             String[] words = row.split(" ", 2);
@@ -93,7 +68,8 @@ final class ProjectionDatabase implements AutoCloseable {
                 orders.add(String.join(" ", stream, version, event.get("event_id").asText()));
             }
         }
-        List<String> copies = query("SELECT stream || ' ' || version || ' ' || id FROM copies");
+        List<String> copies =
+                postgres.query("SELECT stream || ' ' || version || ' ' || id FROM copies");
         Violation.unless(
                 copies.size() == orders.size() && orders.containsAll(copies),
                 "the table has %d events and not the %d of the export",
@@ -105,18 +81,7 @@ final class ProjectionDatabase implements AutoCloseable {
                                 || ordered.equals(payloads.get(PAYMENTS + stream)),
                         "the orders of %s are not charged once each, in their order",
                         stream));
-        List<String> parked = query("SELECT stream || ': ' || reason FROM sierra_parked");
+        List<String> parked = postgres.query("SELECT stream || ': ' || reason FROM sierra_parked");
         Violation.unless(parked.isEmpty(), "there are parked events: %s", parked);
-    }
-
-    @Override
-    public void close() {
-        try {
-            Shell.run(script, "stop", folder);
-        } catch (IOException e) {
-            throw new IllegalStateException(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -97,6 +97,13 @@ final class Scenarios {
                             ClientScenario::runWithProjections,
                             Need.POSTGRESQL),
                     Scenario.of(
+                            "application",
+                            "two releases of an application, rolled back and forth among kills,"
+                                    + " locks and silent connections",
+                            ApplicationScenario::run,
+                            Need.LINUX,
+                            Need.POSTGRESQL),
+                    Scenario.of(
                             "upgrade",
                             "nodes of an earlier release get this version one by one, under load",
                             UpgradeScenario::run));
