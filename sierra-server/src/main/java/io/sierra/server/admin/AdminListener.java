@@ -64,11 +64,26 @@ public final class AdminListener implements AutoCloseable {
             ClientEntrance entrance)
             throws IOException {
         ConsoleVisitors visitors = new ConsoleVisitors(names);
-        return new AdminListener(
-                address,
-                new AdminConnections(
-                        new AdminPages(node, new Metrics(node, frontEnd), visitors),
-                        new ConsoleConnection(visitors, entrance)));
+        Metrics metrics = new Metrics(node, frontEnd);
+        AdminListener listener =
+                new AdminListener(
+                        address,
+                        new AdminConnections(
+                                new AdminPages(node, metrics, visitors),
+                                new ConsoleConnection(visitors, entrance)));
+        listener.prepareSoon(metrics);
+        return listener;
+    }
+
+    /** Prepares the metrics, again and again until the cluster has answered. */
+    private void prepareSoon(Metrics metrics) {
+        Runnable attempt =
+                () -> {
+                    if (!metrics.prepare()) {
+                        prepareSoon(metrics);
+                    }
+                };
+        var _ = thread.schedule(attempt, 1, TimeUnit.SECONDS);
     }
 
     /** Address of the admin port, which is never 0. */

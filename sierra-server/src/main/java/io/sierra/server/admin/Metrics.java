@@ -35,6 +35,11 @@ final class Metrics {
         this.events = new EventCounter(node);
     }
 
+    /** Asks other nodes for what the first page would lack; returns whether all is known. */
+    boolean prepare() {
+        return events.count().isPresent();
+    }
+
     /** Writes the metrics in the format that {@code accept} prefers, a header of that name. */
     Page page(String accept) throws IOException {
         ExpositionFormats formats = ExpositionFormats.init();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.FakeNode;
+import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestServer;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -137,6 +139,22 @@ final class AdminListenerTest {
                     .contains("\nsierradb_cluster_lag_entries 7.0\n")
                     .contains("\njvm_gc_collection_seconds_count{")
                     .doesNotContain("secret");
+        }
+    }
+
+    @Test
+    void metrics_areAskedOfTheLeaders_beforeTheFirstRequest() throws Exception {
+        Set<Integer> asked = ConcurrentHashMap.newKeySet();
+        try (FakeNode follower = new FakeNode()) {
+            follower.follow((receiver, partitionId) -> asked.add(partitionId));
+            InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+            try (AdminListener _ =
+                    AdminListener.start(
+                            any, Set.of(), follower, server::status, server::takeOver)) {
+                RealCluster.await(
+                        "all leaders are asked",
+                        () -> asked.size() == follower.partitioning().partitionCount());
+            }
         }
     }
 

@@ -127,6 +127,39 @@ final class UpkeepTest {
                     .containsPattern(GROUP + ": \\d+ events behind")
                     .contains("mailer-2 hangs: nothing acknowledged for")
                     .contains("mailer-1 was silent, and lost its events");
+
+            assertThat(client.call("ACL", "SETUSER", "default", "-@erase")).isEqualTo("+OK\r\n");
+            browser.open(server.page());
+            browser.await(".upkeep:has([aria-label=Erasures][hidden])", "2 d 2 h ago");
+        }
+    }
+
+    /** The cluster exists only in the reply to EERASED. */
+    @Test
+    void firstPage_namesTheNodesThatErasuresWaitFor() throws Exception {
+        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        try (Browser browser = new Browser()) {
+            browser.open(server.page());
+            browser.await("[aria-label=Erasures]", "None waits");
+
+            browser.evaluate(
+                    """
+                    (async () => {
+                        const {Upkeep} = await import('/console/upkeep.js');
+                        const replies = {INFO: 'erase_delay_ms:0', ESUBS: [], EERASED: [
+                            [2, ''], [0, ''], [2, ''], [1, 'disk full'], [null, 'it is down'],
+                        ].map(([waiting, waits_for], node) => ({node, waiting, oldest: Date.now(), waits_for}))};
+                        const connection = {isOpen: true, call: async (name) => replies[name]};
+                        const upkeep = new Upkeep({another: async () => connection});
+                        document.querySelector('main').replaceChildren(upkeep.element);
+                        upkeep.start();
+                    })()
+                    """);
+
+            browser.await("[aria-label=Erasures] span:not(.warning)", "2 wait for nodes 0, 2");
+            browser.await("[aria-label=Erasures] .warning", "1 waits for node 3");
+            assertThat(browser.textOf("[aria-label=Erasures]"))
+                    .contains("disk full", "Not known of node 4\nit is down");
         }
     }
 }

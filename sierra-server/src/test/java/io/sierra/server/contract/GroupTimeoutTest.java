@@ -49,7 +49,9 @@ class GroupTimeoutTest extends ServedTest<RealServer> {
         try (GroupWorker silent = join("silent");
                 GroupWorker other = join("other")) {
             other.listenUntil(() -> other.partitions.size() == PARTITIONS / 2);
-            append();
+            for (int i = 0; i < STREAMS; i++) {
+                other.call("EAPPEND", "s-" + i, "E"); // not silent, however long that takes
+            }
             while (other.streams.size() < STREAMS) {
                 other.ping();
             }

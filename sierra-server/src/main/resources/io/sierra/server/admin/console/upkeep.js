@@ -66,11 +66,11 @@ export class Upkeep {
 
 /** A heading and some lines; nothing for a user who may not know them. */
 class Card {
-    #lines = element('ul', {});
+    #lines = element('ul', {}, line('…', false));
     #isRefused = false;
 
     constructor(title) {
-        this.element = element('section', {'aria-label': title, hidden: true}, element('h3', {}, title), this.#lines);
+        this.element = element('section', {'aria-label': title}, element('h3', {}, title), this.#lines);
     }
 
     /** @param find gives the lines */
@@ -109,13 +109,17 @@ function backupLines(fields) {
         : line(isCluster ? 'None of this node' : 'None known', !isCluster, others)];
 }
 
+/** Nodes that say the same have one line. */
 function erasureLines(nodes, delayMillis) {
-    const lines = nodes.filter(({waiting}) => waiting !== 0).map(({node, waiting, oldest, waits_for: problem}) => {
+    const alike = Map.groupBy(nodes.filter(({waiting}) => waiting !== 0), (one) => `${one.waiting} ${text(one.waits_for)}`);
+    const lines = [...alike.values()].map((same) => {
+        const [{waiting, oldest, waits_for: problem}] = same;
+        const names = `${same.length === 1 ? 'node' : 'nodes'} ${same.map(({node}) => node).join(', ')}`;
         if (waiting === null) {
-            return line(`Not known of node ${node}`, true, text(problem));
+            return line(`Not known of ${names}`, true, text(problem));
         }
         const isLate = oldest !== null && Date.now() - oldest > delayMillis + LATE_ERASURE_MILLIS;
-        return line(`${count(waiting)} ${waiting === 1 ? 'waits' : 'wait'}${nodes.length > 1 ? ` for node ${node}` : ''}`,
+        return line(`${count(waiting)} ${waiting === 1 ? 'waits' : 'wait'}${nodes.length > 1 ? ` for ${names}` : ''}`,
             isLate || text(problem) !== '', oldest !== null && `The oldest was ordered ${since(oldest)} ago.`, text(problem));
     });
     return lines.length > 0 ? lines : [line('None waits', false)];
