@@ -74,7 +74,7 @@ final class BucketBatch {
                 return store.writeFailed();
             }
             return staged == null ? unfinished : store.answerWithoutRoom(staged);
-        } catch (OutOfMemoryError _) {
+        } catch (OutOfMemoryError | LinkageError _) {
             return unfinished;
         }
     }

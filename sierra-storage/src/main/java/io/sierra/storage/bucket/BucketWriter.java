@@ -58,6 +58,9 @@ final class BucketWriter implements AutoCloseable {
     /** Most indexes that are in memory: those that wait, and that of the open segment. */
     static final int MAX_INDEXES = MAX_PENDING_SEALS + 1;
 
+    /** Reason that is there with the class: a literal needs memory when it is first used. */
+    private static final String SOME_ERROR = "an error";
+
     private static final Logger LOG = LoggerFactory.getLogger(BucketWriter.class);
 
     private final int bucketId;
@@ -563,7 +566,7 @@ final class BucketWriter implements AutoCloseable {
     /** Ends all writing: nobody knows what the disk has, or what is half-way there. */
     void fail(Throwable e) {
         if (failure == null) {
-            failure = "an error"; // first of all: there may be no memory for more
+            failure = SOME_ERROR; // first of all: there may be no memory for more
             failure = e.toString();
             LOG.error("bucket {} takes no more writes until restart", bucketId, e);
         }
