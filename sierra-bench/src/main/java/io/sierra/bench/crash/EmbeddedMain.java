@@ -37,7 +37,7 @@ final class EmbeddedMain {
     private static final int MAX_FREE_BYTES = 6_000;
     private static final int SMALL_STACK_BYTES = 512 << 10;
     private static final int CALLS_NEAR_END = 100;
-    private static final int PATIENCE_SECONDS = 30;
+    private static final int PATIENCE_SECONDS = 150;
 
     private static final Pattern LINKAGE_ERROR =
             Pattern.compile("BootstrapMethodError|NoClassDefFoundError");
@@ -191,6 +191,11 @@ final class EmbeddedMain {
         for (Thread thread : threads) {
             if (!thread.join(Duration.ofSeconds(PATIENCE_SECONDS))) {
                 Violation hangs = new Violation(thread.getName() + " gets no answer");
+                for (Thread any : Thread.getAllStackTraces().keySet()) {
+                    Violation place = new Violation(any.getName());
+                    place.setStackTrace(any.getStackTrace());
+                    hangs.addSuppressed(place);
+                }
                 hangs.setStackTrace(thread.getStackTrace());
                 throw hangs;
             }

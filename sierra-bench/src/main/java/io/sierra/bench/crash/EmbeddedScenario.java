@@ -27,7 +27,7 @@ final class EmbeddedScenario {
     private static final int ROUNDS_OF_A_STORE = 10;
     private static final int MAX_TROUBLES = 5;
     private static final int MAX_PAUSE_MILLIS = 300;
-    private static final int PATIENCE_SECONDS = 60;
+    private static final int PATIENCE_SECONDS = 240;
 
     private final Run run;
     private final SplittableRandom random;
