@@ -238,11 +238,11 @@ public final class Client implements RequestHandler {
         return switch (request) {
             case Request.Now now -> now.mustWait();
             case Request.Append(var write) ->
-                    hasGivenIds(write) ? connection::hasEventReads : Client::never;
+                    mustWait(write) ? () -> mustWait(write) : Client::never;
             case Read read -> read.isOfOneInstant() ? connection::hasAppends : Client::never;
             case Request.Follow follow ->
-                    connection.hasAppends() || latest.isReached(follow.latest())
-                            ? connection::hasAppends
+                    hasRequestsUnderWay() || latest.isReached(follow.latest())
+                            ? this::hasRequestsUnderWay
                             : latest::isSearching;
         };
     }
@@ -251,8 +251,21 @@ public final class Client implements RequestHandler {
         return false;
     }
 
+    /** Whether an append has to wait, because a read before it would see its events. */
+    boolean mustWait(Command.Write write) {
+        return connection.hasUnboundedReads() || (connection.hasEventReads() && hasGivenIds(write));
+    }
+
+    /**
+     * Whether earlier appends or reads are under way. A command that has the server append or erase
+     * waits for them: a read sees an erasure whatever its watermark.
+     */
+    public boolean hasRequestsUnderWay() {
+        return connection.hasAppends() || connection.hasReads();
+    }
+
     /** Whether an EGET may look for one of the events; nobody can know generated ids before. */
-    static boolean hasGivenIds(Command.Write write) {
+    private static boolean hasGivenIds(Command.Write write) {
         for (NewEvent event : write.events()) {
             if (event.id() != null) {
                 return true;

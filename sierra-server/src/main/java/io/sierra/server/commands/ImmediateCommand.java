@@ -19,7 +19,15 @@ public abstract class ImmediateCommand implements ServerCommand {
             return new Request.Now(() -> write(lines, client.reply()));
         }
         Arguments request = words.request();
-        return new Request.Now(() -> answer(request, client));
+        Runnable answer = () -> answer(request, client);
+        return appends(request)
+                ? new Request.Now(answer, client::hasRequestsUnderWay)
+                : new Request.Now(answer);
+    }
+
+    /** Whether a request has the server append events, which need their place in a pipeline. */
+    protected boolean appends(Arguments request) {
+        return false;
     }
 
     private static void write(List<String> lines, RespWriter out) {

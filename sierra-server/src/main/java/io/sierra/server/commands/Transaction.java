@@ -99,9 +99,7 @@ public final class Transaction {
         }
         Command.Write write = open.write();
         return (open.isOfOneInstant() && client.connection().hasAppends())
-                || (write != null
-                        && client.connection().hasEventReads()
-                        && Client.hasGivenIds(write));
+                || (write != null && client.mustWait(write));
     }
 
     /** Carries out what is queued. */

@@ -273,7 +273,8 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
                             .mapToLong(id -> visibleEnd(id, hidden))
                             .toArray());
         }
-        boolean asksLeader = hidden == null && request.isAboutLatest() && !node.seesLatest();
+        boolean isEndKnown = hidden != null && hidden.partitionId() == partitionId;
+        boolean asksLeader = !isEndKnown && request.isAboutLatest() && !node.seesLatest();
         if (asksLeader) {
             read.hold();
         }
@@ -310,6 +311,16 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Whether an append is under way. */
     public boolean hasAppends() {
         return order.hasAppends();
+    }
+
+    /** Whether a read is under way. */
+    public boolean hasReads() {
+        return reads.hasReads();
+    }
+
+    /** Whether all appends have to wait for a read before them. */
+    public boolean hasUnboundedReads() {
+        return reads.hasUnboundedReads();
     }
 
     /** Whether an append with a given event id has to wait for an EGET before it. */

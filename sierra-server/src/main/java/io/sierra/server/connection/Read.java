@@ -17,6 +17,12 @@ public non-sealed interface Read extends Request {
     /** Partition of a read that may have to look into all of them. */
     int ANY_PARTITION = -1;
 
+    /**
+     * A read that may list or count streams. No watermark bounds those, so later appends of the
+     * connection wait for it.
+     */
+    interface Listing extends Read {}
+
     /** Id of the partition that it looks at, or {@link #ANY_PARTITION}. */
     default int partitionIn(Node node) {
         return ANY_PARTITION;

@@ -27,7 +27,9 @@ final class ReadDispatcher {
 
     private int running;
     private int runningPages;
+    private int unfinished;
     private int unfinishedEventReads;
+    private int unfinishedLists;
     private @Nullable PendingRead next;
 
     ReadDispatcher(FrontEndOptions options, ReaderPool readers, ReadOrder order, Channel channel) {
@@ -39,6 +41,8 @@ final class ReadDispatcher {
 
     /** Takes a read that was parsed. */
     void onRead(PendingRead read, long watermark) {
+        unfinished++;
+        unfinishedLists += read.read() instanceof Read.Listing ? 1 : 0;
         if (read.read().eventId() != null) {
             unfinishedEventReads++;
         }
@@ -83,6 +87,8 @@ final class ReadDispatcher {
     /** Notes that a reader has finished. */
     void onDone(PendingRead read, int replyBytes) {
         running--;
+        unfinished--;
+        unfinishedLists -= read.read() instanceof Read.Listing ? 1 : 0;
         if (read.read().isPage()) {
             runningPages--;
             expectedPageBytes = replyBytes;
@@ -98,6 +104,19 @@ final class ReadDispatcher {
      */
     boolean hasEventReads() {
         return unfinishedEventReads > 0;
+    }
+
+    /**
+     * Whether a read is under way that would see any later append: it is held, see {@link
+     * ReadOrder}, or is a {@link Read.Listing}.
+     */
+    boolean hasUnboundedReads() {
+        return unfinishedLists > 0 || order.hasHeldReads();
+    }
+
+    /** Whether a read is under way. */
+    boolean hasReads() {
+        return unfinished > 0;
     }
 
     private boolean hasRoomFor(PendingRead read) {

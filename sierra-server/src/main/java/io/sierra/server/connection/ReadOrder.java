@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A read sees what was confirmed when it was parsed, since no later append had been handed on
  * then, and also what the connection's earlier appends wrote. It starts when the last of those is
  * finished. Later appends need not wait: they only have higher sequences.
+ *
+ * <p>A read that is held until a leader has told the end of its partition is the exception. That
+ * end would include later appends, so none is handed on while {@link #hasHeldReads}.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class ReadOrder {
@@ -34,6 +37,8 @@ final class ReadOrder {
     /** Number up to which all appends are finished. */
     private long settled;
 
+    private int heldReads;
+
     ReadOrder(IntToLongFunction visibleEnd) {
         this.visibleEnd = visibleEnd;
     }
@@ -51,6 +56,7 @@ final class ReadOrder {
      */
     void onRead(PendingRead read, long watermark) {
         read.raiseWatermark(watermark);
+        heldReads += read.isHeld() ? 1 : 0;
         if (appends.isEmpty() && !read.isHeld()) {
             ready.add(read);
         } else {
@@ -61,7 +67,13 @@ final class ReadOrder {
 
     /** Starts reads after one is held no more. */
     void onReleased() {
+        heldReads--;
         letReadsGo();
+    }
+
+    /** Whether it is still open what some read sees. */
+    boolean hasHeldReads() {
+        return heldReads > 0;
     }
 
     /** Whether an append is under way. */

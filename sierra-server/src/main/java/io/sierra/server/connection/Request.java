@@ -47,7 +47,7 @@ public sealed interface Request permits Request.Now, Request.Append, Request.Fol
 
     /**
      * Follows events, perhaps from LATEST on. That position is found when the request begins: after
-     * all earlier appends of the connection, and before its later ones.
+     * all earlier appends and reads of the connection, and before its later ones.
      *
      * @param latest partitions that are followed from LATEST on
      */

@@ -44,7 +44,7 @@ public final class CountCommand implements ServerCommand {
         throw words.unexpected("NAME or DAY after BY");
     }
 
-    record CountEvents(String prefix, EventGrouping by) implements Read {
+    record CountEvents(String prefix, EventGrouping by) implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
             StreamReplies.counts(StreamLists.count(prefix, by, context), by, out);

@@ -66,7 +66,7 @@ public final class StreamsCommand implements ServerCommand {
      */
     record ListStreams(
             String prefix, String after, long count, boolean withVersion, boolean withTime)
-            implements Read {
+            implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
             StreamRange range =

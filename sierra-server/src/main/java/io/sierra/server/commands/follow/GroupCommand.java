@@ -33,7 +33,9 @@ public final class GroupCommand implements ServerCommand {
         String name = SubscriptionOptionWords.takeGroup(words);
         if (words.takeKeyword("DELETE")) {
             words.requireEnd();
-            return new Request.Now(() -> change(name, groups -> groups.delete(name), client));
+            return new Request.Now(
+                    () -> change(name, groups -> groups.delete(name), client),
+                    client::hasRequestsUnderWay);
         }
         SubscribePartitions start = new SubscribeWords(words).takeStartOfAll();
         Subscriptions subscriptions = client.node().subscriptions();

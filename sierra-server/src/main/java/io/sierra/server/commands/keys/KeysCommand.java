@@ -25,7 +25,7 @@ public final class KeysCommand extends KeyCommand {
         return new FindKeys(pattern);
     }
 
-    private record FindKeys(GlobPattern pattern) implements Read {
+    private record FindKeys(GlobPattern pattern) implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
             MatchingKeys found = new MatchingKeys(pattern);

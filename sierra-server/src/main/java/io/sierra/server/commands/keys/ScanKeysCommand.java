@@ -60,7 +60,7 @@ public final class ScanKeysCommand extends KeyCommand {
      * @param ofStreams whether keys of streams are asked for: there are no others
      */
     private record ScanKeys(long cursor, GlobPattern pattern, long count, boolean ofStreams)
-            implements Read {
+            implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
             MatchingKeys found = new MatchingKeys(pattern);

@@ -19,7 +19,7 @@ public final class SizeCommand implements ServerCommand {
         return new CountKeys();
     }
 
-    private record CountKeys() implements Read {
+    private record CountKeys() implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
             out.integer(StreamLists.count("", EventGrouping.NONE, context).streams());

@@ -11,7 +11,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** A read of a stream that is named as a key: by its id alone, whatever its partition key. */
-record StreamRead(StreamId streamId, Answer answer) implements Read {
+record StreamRead(StreamId streamId, Answer answer) implements Read.Listing {
     /** Writes the reply; the stream is null if there is none. */
     interface Answer {
         void write(@Nullable KeyStream stream, ReadContext context, RespWriter out)

@@ -31,6 +31,11 @@ public final class AclCommand extends ImmediateCommand {
     }
 
     @Override
+    protected boolean appends(Arguments request) {
+        return request.is(1, "SETUSER") || request.is(1, "DELUSER");
+    }
+
+    @Override
     protected void answer(Arguments request, Client client) {
         Access access = client.frontEnd().access();
         RespWriter out = client.reply();
