@@ -49,6 +49,9 @@ final class MemoryScan {
                 readOption(words);
             }
         }
+        if (count == 0 && isSelective) {
+            throw new Refusal("INVALIDARG number 0 must not be less than 1");
+        }
         first = isBackwards ? end : start;
         last = isBackwards ? start : end;
     }

@@ -106,6 +106,16 @@ class ScansTest extends ServedTest<RealServer> {
                 .contains("expected number of bytes after PREVIEW");
     }
 
+    @ParameterizedTest
+    @CsvSource({"+ 2 COUNT 0 NAMES 1 E", "- + FROMTIME 1004 COUNT 0", "0 5 COUNT 0 TOTIME 5"})
+    void count0_withEventsLeftOut_isRefusedAsByPolls(String rest) throws IOException {
+        Reply ofPoll = call("EREAD COUNT 0 STREAMS s 0");
+
+        assertThat(ofPoll.isError()).isTrue();
+        assertThat(call("ESCAN s " + rest)).isEqualTo(ofPoll);
+        assertThat(call("EPSCAN 3 " + rest)).isEqualTo(ofPoll);
+    }
+
     /** Times are the client's, and not in order. */
     @ParameterizedTest
     @CsvSource({
@@ -116,7 +126,6 @@ class ScansTest extends ServedTest<RealServer> {
         "4 - FROMTIME 1002 TOTIME 1005 COUNT 9, 6 9, null",
         "3 + FROMTIME 1002 TOTIME 1005, 2, null",
         "- + TOTIME 1001, 0, null",
-        "- + FROMTIME 1004 COUNT 0, , 0",
         "- + FROMTIME 2026-12-21, , null"
     })
     void times_chooseAmongEvents(String rest, String payloads, String next) throws IOException {

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.events;
 
 import io.netty.buffer.Unpooled;
+import io.sierra.server.commands.Words;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.Frames;
@@ -14,7 +15,8 @@ import java.util.function.ToLongFunction;
  * A page of events that ESCAN or EPSCAN asks for.
  *
  * @param range of versions or sequences
- * @param count most events to return, 0 or more; a u64 on the wire, cut to 2^63 - 1
+ * @param count most events to return, 0 only if none are left out; a u64 on the wire, cut to 2^63 -
+ *     1
  * @param previewBytes most bytes of metadata and payload to return, or {@link #WHOLE}
  */
 record Scan(ScanRange range, long count, int previewBytes) {
@@ -23,6 +25,13 @@ record Scan(ScanRange range, long count, int previewBytes) {
 
     /** Room for the position where a scan goes on. */
     private static final int NEXT_BYTES = 32;
+
+    Scan {
+        if (count == 0 && !range.selection().isEverything()) {
+            // Such a page would name its own start as the place to go on at, for ever.
+            throw Words.because("number 0 must not be less than 1");
+        }
+    }
 
     /** Visits the events of a page; returns where there are more, or {@link ScanRange#NO_MORE}. */
     interface Visit {
