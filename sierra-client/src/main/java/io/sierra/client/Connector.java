@@ -167,6 +167,10 @@ record Connector(
 
     private static int partitionsOf(RespValue hello) throws IOException {
         if (hello instanceof RespValue.Failed refusal) {
+            if (refusal.code().equals("NOAUTH")) { // the server's words, those of Redis, name HELLO
+                throw new LoginRefusedException(
+                        "NOAUTH the server needs a password: login(user, password)");
+            }
             throw FINAL.contains(refusal.code())
                     ? new LoginRefusedException(refusal.message())
                     : new IOException(refusal.message());

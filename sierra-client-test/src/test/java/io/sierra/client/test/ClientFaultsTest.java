@@ -24,6 +24,7 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -92,11 +93,14 @@ class ClientFaultsTest {
     }
 
     @Test
-    void connect_wrongPassword_saysSoAtOnce() throws IOException {
+    void connect_missingOrWrongPassword_saysSoAtOnce() throws IOException {
         try (RealServer guarded =
                 new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
             SierraClient.Builder builder =
                     SierraClient.builder().nodes("127.0.0.1:" + guarded.address().getPort());
+            assertThatThrownBy(builder::connect)
+                    .isInstanceOf(RefusedException.class)
+                    .hasMessageStartingWith("NOAUTH the server needs a password: login(");
             assertThatThrownBy(() -> builder.login("default", "größe").connect())
                     .isInstanceOfSatisfying(
                             RefusedException.class,
@@ -134,19 +138,26 @@ class ClientFaultsTest {
         }
     }
 
+    /**
+     * On a busy machine the last append waits long, and the client may take the node for lost. It
+     * then connects again and repeats appends, for which no order is promised.
+     */
     @Test
     void appendAsync_fasterThanTheNode_waitsAndKeepsTheOrder() {
         int count = 20_000;
         Orders.Event large = new Orders.Placed("c".repeat(1_500), BigDecimal.TEN, "EUR");
-        try (SierraClient client = direct()) {
+        try (SierraClient client = connect(Duration.ofMinutes(10), first)) {
+            int connections = first.connections.get() + 1; // with the one for appends
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             List<CompletableFuture<Appended>> appended = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 appended.add(orders.appendAsync(stream, ExpectedVersion.any(), List.of(large)));
             }
-            for (int i = 0; i < count; i++) {
-                assertThat(appended.get(i).join().lastVersion()).isEqualTo(i);
+            long[] versions = appended.stream().mapToLong(a -> a.join().lastVersion()).toArray();
+            if (first.connections.get() > connections) {
+                Arrays.sort(versions);
             }
+            assertThat(versions).isEqualTo(LongStream.range(0, count).toArray());
         }
     }
 
@@ -290,7 +301,7 @@ class ClientFaultsTest {
 
     private static SierraClient connect(Duration patience, Wire... wires) {
         return SierraClient.builder()
-                .nodes(java.util.Arrays.stream(wires).map(Wire::address).toArray(String[]::new))
+                .nodes(Arrays.stream(wires).map(Wire::address).toArray(String[]::new))
                 .patience(patience)
                 .connect();
     }

@@ -10,6 +10,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Connections to a server that can be cut, or stopped like those of a frozen node. */
 final class Wire implements AutoCloseable {
@@ -18,6 +19,9 @@ final class Wire implements AutoCloseable {
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
 
     private final Set<Socket> silent = ConcurrentHashMap.newKeySet();
+
+    /** Number of connections so far. */
+    final AtomicInteger connections = new AtomicInteger();
 
     /** Gate for all bytes. While it is closed, the node seems frozen. */
     final Gate gate = new Gate();
@@ -38,6 +42,7 @@ final class Wire implements AutoCloseable {
         try {
             while (true) {
                 Socket client = entrance.accept();
+                connections.incrementAndGet();
                 if (isAway) {
                     client.close();
                     continue;

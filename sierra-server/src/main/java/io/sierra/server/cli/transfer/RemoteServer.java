@@ -1,5 +1,7 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.client.resp.RespValue;
+import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.tls.ClientTls;
 import java.io.IOException;
@@ -35,6 +37,15 @@ public record RemoteServer(HostAndPort address, Credentials credentials, @Nullab
         socket.setSoTimeout(timeoutMillis);
         socket.connect(target, timeoutMillis);
         return tls == null ? socket : tls.begin(socket, address.host());
+    }
+
+    /** The failure of a command that this server has not served. */
+    public CommandFailedException failure(IOException cause) {
+        String what =
+                cause instanceof RespValue.RefusedException
+                        ? address + " refuses: "
+                        : "no SierraDB server at " + address + ": ";
+        return new CommandFailedException(what + cause.getMessage(), cause);
     }
 
     @Override

@@ -12,6 +12,12 @@ import java.util.List;
 
 /** A blocking connection that is logged in to a server. */
 final class RespClient implements AutoCloseable {
+    /** Error in the place of the server's, which is that of Redis and speaks of HELLO. */
+    private static final String NO_PASSWORD =
+            "NOAUTH the server needs a password: set "
+                    + Credentials.VARIABLE
+                    + ", and --user unless it is the default user's";
+
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final RespConnection connection;
@@ -42,8 +48,11 @@ final class RespClient implements AutoCloseable {
     /** Logs in and returns the number of partitions. */
     private int hello(RemoteServer server) throws IOException {
         try {
-            return Math.toIntExact(
-                    call(server.credentials().hello()).asDictionary().number("num_partitions"));
+            RespValue reply = call(server.credentials().hello());
+            if (reply instanceof RespValue.Failed refusal && refusal.code().equals("NOAUTH")) {
+                reply = new RespValue.Failed(NO_PASSWORD);
+            }
+            return Math.toIntExact(reply.asDictionary().number("num_partitions"));
         } catch (EOFException | SocketException e) {
             String hint =
                     server.tls() == null

@@ -37,8 +37,7 @@ final class ServerLink implements AutoCloseable {
         try {
             client = new RespClient(server);
         } catch (IOException e) {
-            throw new CommandFailedException(
-                    "no SierraDB server at " + server + ": " + e.getMessage(), e);
+            throw server.failure(e);
         }
     }
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.sierra.server.access.AccessOptions;
+import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.RealServer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +25,15 @@ final class CredentialsTest {
             assertThatExceptionOfType(IOException.class)
                     .isThrownBy(
                             () -> new RespClient(new RemoteServer(address, Credentials.NONE, null)))
-                    .withMessageStartingWith("NOAUTH ");
+                    .withMessageStartingWith(
+                            "NOAUTH the server needs a password: set REDISCLI_AUTH");
+            assertThatExceptionOfType(CommandFailedException.class)
+                    .isThrownBy(() ->
+                            new ServerLink(
+                                    new RemoteServer(address, Credentials.NONE, null),
+                                    Duration.ZERO))
+                    .withMessageStartingWith(
+                            address + " refuses: NOAUTH the server needs a password");
         }
     }
 
