@@ -24,8 +24,11 @@ public final class Features {
     /** Some events are erased, or were ordered to be. */
     public static final String ERASURES = "erasures";
 
+    /** The server has taken one of its streams over from a stray key; older programs stop there. */
+    public static final String TAKEOVERS = "takeovers";
+
     /** Features that this program knows. */
-    public static final Set<String> KNOWN = Set.of(REPLICAS, TAGS, LONG_IDS, ERASURES);
+    public static final Set<String> KNOWN = Set.of(REPLICAS, TAGS, LONG_IDS, ERASURES, TAKEOVERS);
 
     /** Features known to programs that read no list yet. */
     public static final Set<String> UNLISTED = Set.of(REPLICAS);

@@ -1,9 +1,13 @@
 package io.sierra.client.test;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.client.test.MemoryStore.NewEvent;
 import io.sierra.client.test.MemoryStore.Refusal;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -102,7 +106,8 @@ record MemoryAppend(PartitionKey key, List<NewEvent> events, boolean isSingle) {
             }
         }
 
-        private NewEvent toEvent(PartitionKey streamKey) {
+        private NewEvent toEvent(PartitionKey streamKey) throws Refusal {
+            requireAllowed(streamKey);
             UUID chosen =
                     id == null
                             ? EventId.generate(
@@ -112,6 +117,21 @@ record MemoryAppend(PartitionKey key, List<NewEvent> events, boolean isSingle) {
                                     .toUuid()
                             : id;
             return new NewEvent(stream, name, chosen, expected, timestampMillis, payload, metadata);
+        }
+
+        /** Refuses what only the server writes. */
+        private void requireAllowed(PartitionKey streamKey) throws Refusal {
+            String problem =
+                    OwnEvents.problemWith(
+                            StreamId.of(stream),
+                            streamKey,
+                            name.getBytes(UTF_8),
+                            payload,
+                            metadata,
+                            /* isCopy= */ id != null && timestampMillis != NewEvent.NOW);
+            if (problem != null) {
+                throw new Refusal("INVALIDARG " + problem);
+            }
         }
     }
 

@@ -2,7 +2,6 @@ package io.sierra.client.test;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.protocol.id.PartitionKey;
 import java.util.Set;
 
 /**
@@ -21,14 +20,6 @@ record MemoryErasure(String stream, long firstVersion, long lastVersion, MemoryE
 
     /** Name that readers see in the place of an erased event's own one. */
     static final String ERASED_NAME = "$erased";
-
-    private static final long KEY_HIGH = 0x6572_6173_6564_8000L;
-    private static final int HASH_SHIFT = 46;
-
-    /** The key of a partition's orders, with the partition as its hash. */
-    static PartitionKey keyOf(int partition) {
-        return new PartitionKey(KEY_HIGH, Long.MIN_VALUE | (long) partition << HASH_SHIFT);
-    }
 
     /** Text of the order to erase the events between two of a stream. */
     static byte[] payload(MemoryEvent first, MemoryEvent last) {

@@ -2,6 +2,7 @@ package io.sierra.client.test;
 
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.CurrentVersion;
@@ -236,7 +237,7 @@ class MemoryStore {
                         NewEvent.NOW,
                         MemoryErasure.payload(first, last),
                         new byte[0]);
-        PartitionKey keyOfOrders = MemoryErasure.keyOf(first.partition());
+        PartitionKey keyOfOrders = OwnStreams.keyOfOrders(first.partition());
         MemoryEvent stored =
                 store(keyOfOrders, order, UUID.randomUUID(), System.currentTimeMillis());
         MemoryErasure erasure = new MemoryErasure(stream, first.version(), last.version(), stored);

@@ -15,6 +15,7 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.Transaction;
 import io.sierra.client.TypedEvents;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import java.io.IOException;
@@ -209,6 +210,13 @@ class TestStoreTest {
                 command("EAPPEND", "d", "A", "PARTITION_KEY", KEY_OF_THE_SAME_PARTITION),
                 command("ESCAN", "d", "-", "+", "PARTITION_KEY", KEY_OF_THE_SAME_PARTITION),
                 command("XRANGE", "d", "-", "+"),
+                command("EAPPEND", "$erased", "A"),
+                command("EAPPEND", "$users", "A", "PARTITION_KEY", KEY),
+                command("EMAPPEND", KEY, "c", "A", "$group-größe", "A"),
+                command("EAPPEND", "$group-größe", "GroupChanged", "{}"),
+                command("EAPPEND", "$group-größe", "A"),
+                command("EAPPEND", "$processor-größe-1", "A", "PARTITION_KEY", KEY),
+                command("EAPPEND", "e", "A", "PARTITION_KEY", OwnStreams.keyOfOrders(3)),
                 command("EAPPEND", "s", "A", "TIMESTAMP", "2026-01-01"),
                 command("EAPPEND", "s", "A", "TIMESTAMP", "yesterday"),
                 command("EAPPEND", "s", "A", "PAYLAOD", "x"),
@@ -219,6 +227,8 @@ class TestStoreTest {
                 command("ESCAN", "s", "-", "+", "REV"),
                 command("ESCAN", "s", "2", "1", "REV", "PREVIEW", "1"),
                 command("ESCAN", "s", "-", "+", "COUNT", "3", "NAMES", "1", "A"),
+                command("ESCAN", "s", "+", "2", "COUNT", "0", "NAMES", "1", "A"),
+                command("ESCAN", "s", "+", "2", "COUNT", "0"),
                 command("EPSCAN", KEY, "-", "+", "COUNT", "1"),
                 command("EPSCAN", "32", "-", "+"),
                 command("EPSEQ", "x"),

@@ -32,10 +32,13 @@ public enum KeyRule {
         return this != UNKNOWN || keyOfTag(streamId) == null;
     }
 
-    /** Reason why a stream cannot have the key that is named for it; null if it can. */
+    /**
+     * Reason why a stream cannot have the key that is named for it; null if it can. The stream of a
+     * group has the key of its name, tag or not.
+     */
     public @Nullable String problemWith(StreamId streamId, PartitionKey named) {
         PartitionKey ofTag = this == TAG ? keyOfTag(streamId) : null;
-        return ofTag == null || ofTag.equals(named)
+        return ofTag == null || ofTag.equals(named) || OwnStreams.isOwnKey(streamId, named)
                 ? null
                 : "partition key of stream %s must be %s, which is that of the tag in its name, but got %s; it need not be named"
                         .formatted(streamId, ofTag, named);

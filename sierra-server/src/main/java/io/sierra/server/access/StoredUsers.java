@@ -4,6 +4,7 @@ import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
@@ -41,7 +42,7 @@ import org.slf4j.LoggerFactory;
 final class StoredUsers implements UserStore {
     private static final Logger LOG = LoggerFactory.getLogger(StoredUsers.class);
 
-    static final StreamId STREAM = StreamId.of("$users");
+    static final StreamId STREAM = OwnStreams.USERS;
 
     private static final String SET = "UserSet";
     private static final String DELETED = "UserDeleted";

@@ -6,6 +6,7 @@ import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
@@ -18,7 +19,6 @@ import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.erase.Erasure;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Set;
@@ -207,10 +207,6 @@ public final class ClientAccess {
 
     /** Why events may not be appended, as text of an error; null if they may. */
     public @Nullable String refusal(Command.Write write) {
-        if (Erasure.isKeyOfOrders(write.partitionKey())) {
-            return "INVALIDARG partition key %s is that of orders to erase events: use EERASE"
-                    .formatted(write.partitionKey());
-        }
         User limits = limits();
         if (limits != null) {
             for (NewEvent event : write.events()) {
@@ -222,6 +218,20 @@ public final class ClientAccess {
                 if (!limits.sees(check.streamId())) {
                     return NO_STREAM;
                 }
+            }
+        }
+        for (NewEvent event : write.events()) {
+            String problem =
+                    OwnEvents.problemWith(
+                            event.streamId(),
+                            write.partitionKey(),
+                            event.name(),
+                            event.payload(),
+                            event.metadata(),
+                            /* isCopy= */ event.id() != null
+                                    && event.timestampMillis() != NewEvent.NOW);
+            if (problem != null) {
+                return "INVALIDARG " + problem;
             }
         }
         return null;

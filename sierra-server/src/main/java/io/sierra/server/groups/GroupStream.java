@@ -5,6 +5,8 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.OwnEvents;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
@@ -19,21 +21,25 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stream {@code $group-<name>}, whose last event is the state of the group. Whoever changes the
  * state names the version that the change rests on, so of two changes at a time one is made anew.
  */
 final class GroupStream {
-    static final String PREFIX = "$group-";
+    private static final Logger LOG = LoggerFactory.getLogger(GroupStream.class);
 
-    /** Name of an event with a state. */
-    private static final byte[] CHANGED = "GroupChanged".getBytes(StandardCharsets.UTF_8);
+    static final String PREFIX = OwnStreams.GROUP_PREFIX;
 
-    /** Name of an event after which there is no group. */
-    private static final byte[] DELETED = "GroupDeleted".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] CHANGED = OwnEvents.GROUP_CHANGED.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] DELETED = OwnEvents.GROUP_DELETED.getBytes(StandardCharsets.UTF_8);
 
     static final List<byte[]> NAMES = List.of(CHANGED, DELETED);
+
+    private static final EventSelection STATES =
+            new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, NAMES);
 
     /** Attempts to write a change while other nodes write theirs. */
     static final int MAX_ATTEMPTS = 100;
@@ -50,9 +56,6 @@ final class GroupStream {
 
     private long version = NONE;
     private @Nullable Group group;
-
-    /** Whether an event of a group is in the stream. */
-    private boolean isOfGroup;
 
     GroupStream(Node node, StreamId streamId) {
         this.node = node;
@@ -86,16 +89,6 @@ final class GroupStream {
         return group;
     }
 
-    /** Refuses a stream that has events, but none of a group: it belongs to somebody else. */
-    void requireOwn() throws GroupException {
-        if (version != NONE && !isOfGroup) {
-            throw new GroupException(
-                    "ERR the stream "
-                            + streamId
-                            + " has events that are not of a group: choose another name");
-        }
-    }
-
     /** Asks other nodes for the end of the partition, which this one may not have heard of. */
     void findLatest() throws GroupException {
         if (!node.seesLatest()) {
@@ -120,41 +113,51 @@ final class GroupStream {
         }
         long last = reader.streamVersion(streamId, streamId.defaultPartitionKey(), end);
         if (last > version) { // readers may not see yet what was written here
-            ScanRange newest =
-                    new ScanRange(
-                            0,
-                            last,
-                            /* isBackwards= */ true,
-                            new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, NAMES));
-            @Nullable IOException[] unreadable = new IOException[1];
-            var _ =
-                    reader.scanStream(
-                            streamId,
-                            streamId.defaultPartitionKey(),
-                            newest,
-                            1,
-                            end,
-                            event -> {
-                                unreadable[0] = read(event);
-                                return false;
-                            });
-            if (unreadable[0] != null) {
-                throw unreadable[0];
-            }
+            readNewest(reader, last, end);
             version = last;
         }
         lookedAt = end;
     }
 
-    private @Nullable IOException read(EventView event) {
+    /** Takes the newest state up to a version. Clients may have appended other events behind it. */
+    private void readNewest(EventReader reader, long last, long end) throws IOException {
+        boolean[] isFound = {false};
+        long next = last;
+        while (!isFound[0] && next > version) {
+            next =
+                    reader.scanStream(
+                            streamId,
+                            streamId.defaultPartitionKey(),
+                            new ScanRange(version + 1, next, /* isBackwards= */ true, STATES),
+                            /* count= */ 1,
+                            end,
+                            event -> {
+                                isFound[0] = read(event);
+                                return false;
+                            });
+        }
+    }
+
+    /** Takes the state in an event; false if it has none, as a client has made it up. */
+    private boolean read(EventView event) {
         byte[] payload = new byte[event.payloadLengthBytes()];
         event.copyPayload(payload, 0);
-        isOfGroup = true;
         try {
-            group = payload.length == 0 ? null : GroupText.read(payload);
-            return null;
-        } catch (IOException | RuntimeException e) {
-            return new IOException(streamId + " at " + event.streamVersion() + ": " + e, e);
+            Group state = payload.length == 0 ? null : GroupText.read(payload);
+            int partitions = node.partitioning().partitionCount();
+            if (state != null && state.partitions().size() != partitions) {
+                throw new IOException(
+                        "its positions are not those of " + partitions + " partitions");
+            }
+            group = state;
+            return true;
+        } catch (IOException e) {
+            LOG.debug(
+                    "event {} of {} is no state: {}",
+                    event.streamVersion(),
+                    streamId,
+                    e.toString());
+            return false;
         }
     }
 
@@ -211,10 +214,9 @@ final class GroupStream {
                         /* metadata= */ new byte[0]);
         Command.Append command = new Command.Append(streamId.defaultPartitionKey(), event);
         return switch (BlockingAppend.to(node, command)) {
-            case Appended _ -> {
-                version++;
+            case Appended appended -> {
+                version = appended.events().getFirst().streamVersion();
                 group = changed;
-                isOfGroup = true;
                 yield null;
             }
             case Refused(var failure) -> failure;

@@ -90,7 +90,14 @@ public final class GroupText {
      * @throws IOException if it is none; the message says what is wrong
      */
     public static Group read(byte[] payload) throws IOException {
-        JsonNode root = MAPPER.readTree(payload);
+        try {
+            return read(MAPPER.readTree(payload));
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+            throw new IOException("no members of a group: " + e.getMessage(), e);
+        }
+    }
+
+    private static Group read(JsonNode root) throws IOException {
         JsonNode next = root.path("next");
         JsonNode owners = root.path("owners");
         if (!next.isArray() || next.size() != owners.size()) {

@@ -97,7 +97,6 @@ final class LocalGroup {
         stream.findLatest();
         for (int i = 0; i < GroupStream.MAX_ATTEMPTS; i++) {
             stream.refresh();
-            stream.requireOwn();
             Group known = stream.group();
             Group group =
                     known == null

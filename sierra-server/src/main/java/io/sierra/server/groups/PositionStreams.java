@@ -2,6 +2,7 @@ package io.sierra.server.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventReader;
@@ -18,7 +19,8 @@ public final class PositionStreams {
     public static final String STAYS = " has its latest positions and stays";
 
     private static final String PROCESSOR_PREFIX = "$processor-";
-    private static final Set<String> GROUP_EVENTS = Set.of("GroupChanged", "GroupDeleted");
+    private static final Set<String> GROUP_EVENTS =
+            Set.of(OwnEvents.GROUP_CHANGED, OwnEvents.GROUP_DELETED);
     private static final String PROCESSOR_EVENT = "ProcessorChanged";
 
     private PositionStreams() {}

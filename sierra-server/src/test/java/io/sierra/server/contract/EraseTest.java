@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
@@ -73,7 +74,7 @@ class EraseTest extends ServedTest<RealServer> {
     @CsvSource({"$processor-größe-1, ProcessorChanged", "$group-größe, GroupChanged"})
     void newestPositions_stay(String stream, String name) throws IOException {
         for (int i = 0; i < 3; i++) {
-            client.callWithText("EAPPEND", stream, name, "PAYLOAD", "{}");
+            server.appendUnchecked(stream, StreamId.of(stream).defaultPartitionKey(), name, "{}");
         }
         assertThat(call("EERASE " + stream + " - +").get("last_version").number()).isEqualTo(1);
         assertThat(client.callWithText("EERASE", stream, "2", "+"))

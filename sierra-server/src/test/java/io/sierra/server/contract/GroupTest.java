@@ -219,14 +219,15 @@ class GroupTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void streamOfAnother_staysHis() throws IOException {
+    void otherEventsInItsStream_doNotKeepAGroupFromStarting() throws IOException {
         append("$group-mine", 2);
-        client.call("HELLO", "3");
+        try (Worker worker = new Worker("WITH GROUP mine")) {
+            worker.awaitPartitions(PARTITIONS);
+        }
 
-        assertThat(client.call("EPSUB", "*", "WITH", "GROUP", "mine"))
-                .startsWith("-ERR the stream $group-mine has events that are not of a group");
-        assertThat(client.call("ESVER", "$group-mine")).isEqualTo(":1\r\n");
-        assertThat(client.call("ESUBS", "GROUPS")).isEqualTo("*0\r\n");
+        assertThat(Reply.parse(client.call("ESCAN", "$group-mine", "0", "2")).events())
+                .extracting(event -> event.get("event_name").text())
+                .containsExactly("E", "E", "GroupChanged");
     }
 
     @Test

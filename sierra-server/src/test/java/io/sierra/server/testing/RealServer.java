@@ -1,7 +1,17 @@
 package io.sierra.server.testing;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.SierraServer;
 import io.sierra.storage.StoreOptions;
 import java.io.IOException;
@@ -39,11 +49,23 @@ public final class RealServer implements Served {
             long segmentBytes,
             Consumer<TestServer.Settings> change)
             throws IOException {
+        this(
+                directory,
+                keepsDirectory,
+                StoreOptions.defaults().withSegmentSizeBytes(segmentBytes),
+                change);
+    }
+
+    private RealServer(
+            Path directory,
+            boolean keepsDirectory,
+            StoreOptions store,
+            Consumer<TestServer.Settings> change)
+            throws IOException {
         TestServer.Settings settings = new TestServer.Settings();
         change.accept(settings);
         this.directory = directory;
         this.keepsDirectory = keepsDirectory;
-        StoreOptions store = StoreOptions.defaults().withSegmentSizeBytes(segmentBytes);
         node = LocalNode.open(NodeOptions.in(directory).withStore(store));
         server = SierraServer.start(node, settings.toOptions(), settings.access, /* tls= */ null);
     }
@@ -69,6 +91,26 @@ public final class RealServer implements Served {
     /** The same in a directory that stays when the server is closed. */
     public static RealServer withSmallSegmentsIn(Path directory) throws IOException {
         return new RealServer(directory, true, StoreOptions.MIN_SEGMENT_BYTES, _ -> {});
+    }
+
+    /** Uses a store with these options, in a directory that stays. */
+    public static RealServer with(StoreOptions store, Path directory) throws IOException {
+        return new RealServer(directory, true, store, _ -> {});
+    }
+
+    /** Appends an event that the server would refuse, as earlier releases did. */
+    public void appendUnchecked(String stream, PartitionKey key, String name, String payload) {
+        NewEvent event =
+                new NewEvent(
+                        StreamId.of(stream),
+                        name.getBytes(UTF_8),
+                        /* id= */ null,
+                        ExpectedVersion.any(),
+                        NewEvent.NOW,
+                        payload.getBytes(UTF_8),
+                        /* metadata= */ new byte[0]);
+        assertThat(BlockingAppend.to(node, new Command.Append(key, event)))
+                .isInstanceOf(AppendResult.Appended.class);
     }
 
     public LocalNode node() {

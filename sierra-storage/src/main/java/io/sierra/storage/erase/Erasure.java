@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.segment.FrameReader;
@@ -44,7 +45,7 @@ public record Erasure(
         long firstSequence,
         long lastSequence) {
     /** Stream with the orders of a partition. */
-    public static final StreamId STREAM = StreamId.of("$erased");
+    public static final StreamId STREAM = OwnStreams.ERASED;
 
     /** Name of an order. */
     public static final String EVENT_NAME = "StreamErased";
@@ -62,20 +63,14 @@ public record Erasure(
     private static final String LAST_SEQUENCE_FIELD = "last_sequence";
     private static final String USER_FIELD = "user";
 
-    /** Version and variant of a UUID that is made by a rule of its own. */
-    private static final long KEY_HIGH = 0x6572_6173_6564_8000L;
-
-    private static final long KEY_LOW = Long.MIN_VALUE;
-    private static final int HASH_SHIFT = 46;
-
     /** Partition key of the orders of a partition, which no other partition has. */
     public static PartitionKey keyOf(int partitionId) {
-        return new PartitionKey(KEY_HIGH, KEY_LOW | (long) partitionId << HASH_SHIFT);
+        return OwnStreams.keyOfOrders(partitionId);
     }
 
     /** Whether this is the partition key of a partition's orders. */
     public static boolean isKeyOfOrders(PartitionKey key) {
-        return key.mostSignificantBits() == KEY_HIGH;
+        return OwnStreams.isKeyOfOrders(key);
     }
 
     /** Whether an event belongs to the orders of a partition. */

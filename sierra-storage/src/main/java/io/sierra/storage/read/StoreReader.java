@@ -2,6 +2,7 @@ package io.sierra.storage.read;
 
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -174,7 +175,33 @@ public final class StoreReader implements EventReader {
         int partitionId = partitioning.partitionOf(partitionKey);
         return unlessDamageIsFound(
                 partitionId,
-                () -> lastVersion(partitionId, streamId, partitionKey, watermark, hint));
+                () -> {
+                    long last = lastVersion(partitionId, streamId, partitionKey, watermark, hint);
+                    return last < 0 && OwnStreams.isStrayKey(streamId, partitionKey)
+                            ? lastStrayVersion(partitionId, streamId, partitionKey, watermark)
+                            : last;
+                });
+    }
+
+    /** Last version under a key from which the server may have taken a stream over, or -1. */
+    private long lastStrayVersion(
+            int partitionId, StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        long[] last = {-1};
+        var _ =
+                buckets.of(partitionId)
+                        .scanStream(
+                                partitionId,
+                                streamId,
+                                partitionKey,
+                                new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ false),
+                                Long.MAX_VALUE,
+                                watermark,
+                                event -> {
+                                    last[0] = event.streamVersion();
+                                    return true;
+                                });
+        return last[0];
     }
 
     /** Looks first in the partition of the stream's default key. */
@@ -250,7 +277,11 @@ public final class StoreReader implements EventReader {
                 version = bucket.lastVersionUpTo(stream, version - 1, found);
                 version = bucket.moveToLast(cursor, streamId, stream, version, found);
             } while (version >= 0 && cursor.partitionSequence() >= watermark);
-            return version;
+            boolean isOfOtherKey =
+                    version >= 0
+                            && partitionKey != null
+                            && !cursor.frame().hasPartitionKey(partitionKey);
+            return isOfOtherKey ? -1 : version;
         }
     }
 
@@ -316,6 +347,10 @@ public final class StoreReader implements EventReader {
             EventVisitor visitor)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
+        ScanRange ofKey =
+                range.isBackwards() && OwnStreams.isStrayKey(streamId, partitionKey)
+                        ? range.upTo(streamVersion(streamId, partitionKey, watermark))
+                        : range;
         return unlessDamageIsFound(
                 partitionId,
                 () ->
@@ -324,7 +359,7 @@ public final class StoreReader implements EventReader {
                                         partitionId,
                                         streamId,
                                         partitionKey,
-                                        range,
+                                        ofKey,
                                         count,
                                         watermark,
                                         visitor));

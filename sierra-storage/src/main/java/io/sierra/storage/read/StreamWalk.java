@@ -1,5 +1,6 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.index.BucketIndex;
@@ -64,7 +65,10 @@ final class StreamWalk extends EventWalk {
             return next;
         }
         if (!frame.hasPartitionKey(stream.partitionKey())) {
-            return END; // all events of the stream have another one
+            // All events of a stream have one key, but the server's own may follow stray ones.
+            boolean mayFollow =
+                    !isBackwards() && OwnStreams.isOwnKey(stream.id(), stream.partitionKey());
+            return mayFollow ? next : END;
         }
         if (!moveToVersion(frame, wanted)) {
             throw new IOException(

@@ -40,6 +40,7 @@ final class Importer {
     private final Map<Integer, Long> ends = new HashMap<>();
     private long ofUsers;
     private long ordersLeftOut;
+    private long strays;
     private long added;
     private long alreadyThere;
     private long failed;
@@ -114,6 +115,11 @@ final class Importer {
                         "%,d lines StreamErased, which erase events, were left out; --erase takes them"
                                 .formatted(ordersLeftOut));
             }
+            if (strays > 0) {
+                tell(
+                        "%,d lines that clients had appended to the server's own streams were left out; give those streams other names to keep them"
+                                .formatted(strays));
+            }
         }
     }
 
@@ -128,7 +134,9 @@ final class Importer {
         while ((line = OldPositions.next(file)) != null) {
             try {
                 EventLine event = EventLineReader.read(line, options.timestampUnit());
-                var _ = ahead.takes(file.place(), taggedStreams.moved(event));
+                if (!StrayLines.isOne(event)) {
+                    var _ = ahead.takes(file.place(), taggedStreams.moved(event));
+                }
             } catch (BadLineException _) {
                 // It is reported when its turn comes.
             }
@@ -175,7 +183,11 @@ final class Importer {
                 bytes += line.lengthBytes();
                 if (!line.isBlank()) {
                     EventLine event = EventLineReader.read(line, options.timestampUnit());
-                    add(taggedStreams.moved(event), line, file, items);
+                    if (StrayLines.isOne(event)) {
+                        strays++;
+                    } else {
+                        add(taggedStreams.moved(event), line, file, items);
+                    }
                 }
             } catch (BadLineException e) {
                 if (!reportBad(file.place(), String.valueOf(e.getMessage()))) {

@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.OwnEvents;
 import io.sierra.server.access.Access;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.groups.PositionStreams;
@@ -32,8 +33,7 @@ final class OldPositions {
         END
     }
 
-    /** Metadata of positions that an import has set. Groups and processors store none. */
-    private static final byte[] BY_IMPORT = "{\"by\":\"import\"}".getBytes(UTF_8);
+    private static final byte[] BY_IMPORT = OwnEvents.BY_IMPORT.getBytes(UTF_8);
 
     private static final Pattern HEAD = Pattern.compile("\\{\"stream\":\"\\$(group|processor)-");
 

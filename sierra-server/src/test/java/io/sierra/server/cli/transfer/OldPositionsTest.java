@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.GroupText;
@@ -74,6 +75,10 @@ final class OldPositionsTest {
     /** Appends an event; returns its id. */
     private String append(String stream, String name, String payload) throws IOException {
         return ask("EAPPEND", stream, name, "PAYLOAD", payload).get("event_id").text();
+    }
+
+    private void appendState(String stream, String name, String payload) {
+        server.appendUnchecked(stream, StreamId.of(stream).defaultPartitionKey(), name, payload);
     }
 
     private List<String> states(String stream) throws IOException {
@@ -156,9 +161,9 @@ final class OldPositionsTest {
                         List.of(),
                         List.of(new Group.Share(7, null)));
         String state = new String(GroupText.write(group), UTF_8);
-        append("$group-größe", "GroupChanged", state);
-        append("$group-deleted", "GroupChanged", state);
-        append("$group-deleted", "GroupDeleted", "");
+        appendState("$group-größe", "GroupChanged", state);
+        appendState("$group-deleted", "GroupChanged", state);
+        appendState("$group-deleted", "GroupDeleted", "");
         append(ORDER, "Viewed", "");
         append("user-{a}", "Placed", "");
         exportAndStartAnew();
