@@ -7,7 +7,6 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.protocols.FD_SOCK2;
-import org.jgroups.protocols.MERGE3;
 import org.jgroups.protocols.MPING;
 import org.jgroups.protocols.TCPPING;
 import org.jgroups.protocols.TP;
@@ -64,7 +63,7 @@ final class Protocols {
                         .numDiscoveryRuns(3) // some may start at the same moment
                         .asyncDiscovery(true));
         // Nodes whose first handshakes took too long begin alone, and meet a second later.
-        protocols.add(new MERGE3().<MERGE3>setValue("min_interval", 200L).setMaxInterval(500));
+        protocols.add(new PatientMerge());
         long joinTimeout = 500;
         long silence = 4_000;
         if (keys == null) {

@@ -219,7 +219,7 @@ class JGroupsTransportTest {
     }
 
     /** The first of some free ports in a row, for data and for heartbeats. */
-    private static int freePorts() {
+    static int freePorts() {
         while (true) {
             int first = ThreadLocalRandom.current().nextInt(20_000, 30_000);
             if (IntStream.rangeClosed(0, NODES)

@@ -1,0 +1,83 @@
+package io.sierra.cluster.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jgroups.JChannel;
+import org.jgroups.Receiver;
+import org.jgroups.View;
+import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.protocols.DELAY;
+import org.jgroups.protocols.DISCARD;
+import org.jgroups.protocols.MERGE3;
+import org.jgroups.stack.IpAddress;
+import org.jgroups.stack.Protocol;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ProtocolsTest {
+    private static final int NODES = 2;
+    private static final int DELAY_MILLIS = 100;
+
+    private final int firstPort = JGroupsTransportTest.freePorts();
+    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final CountDownLatch together = new CountDownLatch(NODES);
+
+    @AfterEach
+    void closeAll() throws Exception {
+        for (AutoCloseable one : opened) {
+            one.close();
+        }
+    }
+
+    @Test
+    void nodesThatBeganAlone_whoseAnswersAreSlow_meet() throws Exception {
+        List<DISCARD> cuts = new ArrayList<>();
+        for (int node = 0; node < NODES; node++) {
+            cuts.add(startAlone(node));
+        }
+        assertThat(together.getCount()).isEqualTo(NODES);
+
+        cuts.forEach(cut -> cut.discardAll(false));
+
+        assertThat(together.await(60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    /** Older releases find the messages of a protocol by its id. */
+    @Test
+    void merge_hasTheIdOfTheOneThatOlderReleasesUse() {
+        assertThat(new PatientMerge().getId())
+                .isEqualTo(ClassConfigurator.getProtocolId(MERGE3.class));
+    }
+
+    /** Starts a node with a slow network; returns what cuts it off from the others. */
+    private DISCARD startAlone(int node) throws Exception {
+        IpAddress self = new IpAddress(InetAddress.getLoopbackAddress(), firstPort + node);
+        PeerNames names = new PeerNames(List.of("localhost:" + (firstPort + 1 - node)), self);
+        opened.add(names);
+        names.start();
+        DISCARD cut = new DISCARD().discardAll(true);
+        DELAY delay = new DELAY();
+        delay.setOutDelay(DELAY_MILLIS);
+        delay.setValue("constant_delay", true);
+        List<Protocol> stack = new Protocols(self, null).stack(names, /* multicast= */ false);
+        stack.addAll(1, List.of(delay, cut));
+        JChannel channel = new JChannel(stack);
+        opened.add(channel);
+        channel.setReceiver(
+                new Receiver() {
+                    @Override
+                    public void viewAccepted(View view) {
+                        if (view.size() == NODES) {
+                            together.countDown();
+                        }
+                    }
+                });
+        channel.connect("slow");
+        return cut;
+    }
+}
