@@ -76,7 +76,7 @@ final class ApplicationScenario implements AutoCloseable {
             steps = steps.subList(0, Math.min(left, steps.size()));
             left -= steps.size();
             Path directory = run.newDirectory("cluster");
-            List<ClusterPlace> places = ClusterPlace.here(directory, run.nodes(), run.random());
+            List<ClusterPlace> places = ClusterPlace.here(directory, run);
             try (ClusterUnderTest cluster = new ClusterUnderTest(run, Shape.SMALL, places);
                     Postgres database = new Postgres(run.home());
                     var story = new ApplicationScenario(run, directory, cluster, database)) {

@@ -1,12 +1,14 @@
 package io.sierra.bench.crash;
 
+import io.sierra.client.resp.RespValue.Dictionary;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
 /**
- * One EAPPEND or EMAPPEND and its known outcome. Owned by its writer while writers run, otherwise
- * by the checker.
+ * One EAPPEND, EMAPPEND or transaction and its known outcome. Owned by its writer while writers
+ * run, otherwise by the checker.
  */
 final class Attempt {
     /** Outcome according to replies or later reads. */
@@ -28,7 +30,15 @@ final class Attempt {
      */
     record Sent(UUID id, String stream, String expected) {}
 
-    record Position(int partitionId, long partitionSequence, long streamVersion) {}
+    record Position(int partitionId, long partitionSequence, long streamVersion) {
+        /** Reads the reply to an EAPPEND. */
+        static Position of(Dictionary reply) throws IOException {
+            return new Position(
+                    (int) reply.number("partition_id"),
+                    reply.number("partition_sequence"),
+                    reply.number("stream_version"));
+        }
+    }
 
     private final UUID partitionKey;
     private final List<Sent> events;
@@ -78,17 +88,19 @@ final class Attempt {
 
     /** The command, which is idempotent because it names the ids. */
     Object[] command() {
-        List<Object> words = new ArrayList<>();
         if (events.size() == 1) {
-            words.add("EAPPEND");
-            addTo(words, events.getFirst());
-            words.add("PARTITION_KEY");
-            words.add(partitionKey);
-        } else {
-            words.add("EMAPPEND");
-            words.add(partitionKey);
-            events.forEach(event -> addTo(words, event));
+            return commandOf(events.getFirst());
         }
+        List<Object> words = new ArrayList<>(List.of("EMAPPEND", partitionKey));
+        events.forEach(event -> addTo(words, event));
+        return words.toArray();
+    }
+
+    /** The command that appends one of the events. */
+    Object[] commandOf(Sent event) {
+        List<Object> words = new ArrayList<>(List.of("EAPPEND"));
+        addTo(words, event);
+        words.addAll(List.of("PARTITION_KEY", partitionKey));
         return words.toArray();
     }
 

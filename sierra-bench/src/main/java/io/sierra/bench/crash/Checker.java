@@ -118,7 +118,10 @@ final class Checker {
                 note(event.partitionId() == partition, "%s is in %d", event, partition);
                 note(event.partitionSequence() == i, "%s is number %d", event, i);
                 note(byId.put(event.id(), event) == null, "%s is there twice", event);
-                note(event.isOrder() || ledger.of(event.id()) != null, "%s was never sent", event);
+                note(
+                        event.isOfServer() || ledger.of(event.id()) != null,
+                        "%s was never sent",
+                        event);
             }
         }
     }
@@ -220,7 +223,7 @@ final class Checker {
         Map<String, List<StoredEvent>> streams = new HashMap<>();
         for (List<StoredEvent> partition : partitions) {
             partition.stream()
-                    .filter(event -> !event.isOrder())
+                    .filter(event -> !event.isOfServer())
                     .forEach(event ->
                             streams.computeIfAbsent(event.stream(), _ -> new ArrayList<>())
                                     .add(event));

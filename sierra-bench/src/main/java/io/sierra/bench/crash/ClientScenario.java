@@ -76,7 +76,7 @@ final class ClientScenario {
     private static void run(Run run, @Nullable ProjectionDatabase database)
             throws IOException, InterruptedException {
         Path directory = run.newDirectory("cluster");
-        List<ClusterPlace> places = ClusterPlace.here(directory, run.nodes(), run.random());
+        List<ClusterPlace> places = ClusterPlace.here(directory, run);
         try (ClusterUnderTest cluster = new ClusterUnderTest(run, Shape.SMALL, places)) {
             cluster.start();
             new ClientScenario(

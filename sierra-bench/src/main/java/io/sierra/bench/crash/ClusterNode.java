@@ -17,6 +17,7 @@ final class ClusterNode implements AutoCloseable {
     private final Path logFile;
     private final Map<String, String> settings;
     private Path program;
+    private Map<String, String> settingsOfProgram = Map.of();
     private @Nullable ServerProcess server;
 
     /**
@@ -38,7 +39,13 @@ final class ClusterNode implements AutoCloseable {
 
     /** Sets the directory of the version for later starts. */
     void use(Path home) {
+        use(home, Map.of());
+    }
+
+    /** The same, with settings that other versions may not know. */
+    void use(Path home, Map<String, String> more) {
         program = home;
+        settingsOfProgram = more;
     }
 
     int index() {
@@ -70,7 +77,9 @@ final class ClusterNode implements AutoCloseable {
     /** Starts a process without waiting for it. */
     void launch() throws IOException {
         run.count("starts", 1);
-        server = new ServerProcess(program, data(), place.limits(), settings, logFile);
+        Map<String, String> all = new HashMap<>(settings);
+        all.putAll(settingsOfProgram);
+        server = new ServerProcess(program, data(), place.limits(), all, logFile);
     }
 
     /**

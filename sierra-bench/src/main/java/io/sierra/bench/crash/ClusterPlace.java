@@ -7,7 +7,6 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
 
 /**
  * Addresses and directory of a node.
@@ -28,11 +27,13 @@ record ClusterPlace(Path data, InetSocketAddress clients, InetSocketAddress othe
 
     private static final int RANGES = 48;
 
-    /** Finds places on this machine with free ports. */
-    static List<ClusterPlace> here(Path directory, int count, SplittableRandom random) {
+    /** Finds places on this machine with free ports, unless the run names its ports. */
+    static List<ClusterPlace> here(Path directory, Run run) throws IOException {
+        int count = run.nodes();
+        Integer named = run.clusters().firstPort();
         InetAddress address = InetAddress.getLoopbackAddress();
         while (true) {
-            int port = FIRST_PORT + RANGE * random.nextInt(RANGES);
+            int port = named == null ? FIRST_PORT + RANGE * run.random().nextInt(RANGES) : named;
             List<ClusterPlace> places = new ArrayList<>();
             for (int i = 0; i < count && isFree(port + i) && isFree(port + KIND_STEP + i); i++) {
                 places.add(
@@ -44,6 +45,9 @@ record ClusterPlace(Path data, InetSocketAddress clients, InetSocketAddress othe
             }
             if (places.size() == count) {
                 return places;
+            }
+            if (named != null) {
+                throw new IOException("--port " + named + ": ports from there on are in use");
             }
         }
     }

@@ -44,7 +44,8 @@ final class ClusterReader {
         this.random = random;
     }
 
-    void run(BooleanSupplier isStopping) throws InterruptedException {
+    /** Reads until {@code isStopping}, with pauses that are longer by this factor. */
+    void run(BooleanSupplier isStopping, int slowness) throws InterruptedException {
         while (!isStopping.getAsBoolean()) {
             int partition = random.nextInt(partitionCount);
             switch (random.nextInt(3)) {
@@ -55,7 +56,7 @@ final class ClusterReader {
             if (random.nextInt(READS_OF_CONNECTION) == 0) {
                 client.move();
             }
-            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS + 1));
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(slowness * MAX_PAUSE_MILLIS + 1));
         }
         client.close();
     }

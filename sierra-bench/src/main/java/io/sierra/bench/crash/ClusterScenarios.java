@@ -185,8 +185,7 @@ final class ClusterScenarios {
     static void fillDisk(Run run) throws IOException, InterruptedException {
         try (Mounts disk = Mounts.tmpfs(run.directory().resolve("disk"), DISK_MEGABYTES)) {
             Path directory = run.newDirectory("cluster");
-            List<ClusterPlace> places =
-                    new ArrayList<>(ClusterPlace.here(directory, run.nodes(), run.random()));
+            List<ClusterPlace> places = new ArrayList<>(ClusterPlace.here(directory, run));
             places.set(1, places.get(1).withData(disk.point().resolve("data")));
             Path ballast = disk.point().resolve("ballast");
             new ClusterScenarios(run)
@@ -231,8 +230,7 @@ final class ClusterScenarios {
         while (left > 0) {
             int rounds = Math.min(left, roundsOfCluster);
             Path directory = run.newDirectory("cluster");
-            repeatOn(
-                    ClusterPlace.here(directory, run.nodes(), random), rounds, checkEvery, trouble);
+            repeatOn(ClusterPlace.here(directory, run), rounds, checkEvery, trouble);
             Directories.delete(directory);
             left -= rounds;
         }

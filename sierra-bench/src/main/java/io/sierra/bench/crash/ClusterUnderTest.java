@@ -17,6 +17,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ final class ClusterUnderTest implements AutoCloseable {
     private static final int READERS = 4;
     private static final int PATIENCE_SECONDS = 90;
     private static final int POLL_MILLIS = 50;
+    private static final int STATUS_TIMEOUT_MILLIS = 5_000;
 
     /** Timeouts after which clients go to another node. */
     private static final int[] TIMEOUTS_MILLIS = {1_000, 3_000, 15_000};
@@ -35,7 +37,7 @@ final class ClusterUnderTest implements AutoCloseable {
     private final List<ClusterNode> nodes = new ArrayList<>();
     private final Ledger ledger = new Ledger();
     private final ClientKnowledge knowledge;
-    private final ErasedStreams nothingErased = new ErasedStreams(ledger, new SplittableRandom());
+    private final ErasedStreams erased = new ErasedStreams(ledger, new SplittableRandom());
     private final List<Checker> checkers = new ArrayList<>();
     private final List<ClusterWriter> writers = new ArrayList<>();
     private final List<ClusterReader> readers = new ArrayList<>();
@@ -64,7 +66,7 @@ final class ClusterUnderTest implements AutoCloseable {
                         .collect(Collectors.joining(",")));
         for (int i = 0; i < places.size(); i++) {
             nodes.add(new ClusterNode(run, i, places.get(i), settings));
-            checkers.add(new Checker(ledger, nothingErased, shape.partitions(), random.split()));
+            checkers.add(new Checker(ledger, erased, shape.partitions(), random.split()));
         }
         followers.add(Follower.ofCluster(Map.of(), addresses));
         Map<String, UUID> shared = new HashMap<>();
@@ -106,6 +108,16 @@ final class ClusterUnderTest implements AutoCloseable {
         return ledger;
     }
 
+    ErasedStreams erased() {
+        return erased;
+    }
+
+    /** Creates a client that knows all nodes. */
+    RoamingClient newClient(int timeoutMillis) {
+        return new RoamingClient(
+                nodes.stream().map(ClusterNode::address).toList(), random.split(), timeoutMillis);
+    }
+
     /** Starts all nodes that are down, and waits until they are ready. */
     void start() throws IOException, InterruptedException {
         List<ClusterNode> down = nodes.stream().filter(node -> !node.isUp()).toList();
@@ -119,22 +131,33 @@ final class ClusterUnderTest implements AutoCloseable {
 
     /** Starts the clients, which run until {@link #stopLoad}. */
     void startLoad() {
+        startLoad(/* slowness= */ 1);
+    }
+
+    /** The same, with pauses between their commands that are longer by this factor. */
+    void startLoad(int slowness) {
         stopping = false;
         for (ClusterWriter writer : writers) {
-            load.add(Thread.ofVirtual().start(() -> run(() -> writer.run(() -> stopping))));
+            addLoad(isStopping -> writer.run(isStopping, slowness));
         }
         for (ClusterReader reader : readers) {
-            load.add(Thread.ofVirtual().start(() -> run(() -> reader.run(() -> stopping))));
+            addLoad(isStopping -> reader.run(isStopping, slowness));
         }
     }
 
-    private interface Client {
-        void run() throws InterruptedException;
+    /** A part of the load. */
+    interface Client {
+        void run(BooleanSupplier isStopping) throws InterruptedException;
+    }
+
+    /** Starts one more client, which runs until {@link #stopLoad}. */
+    void addLoad(Client client) {
+        load.add(Thread.ofVirtual().start(() -> run(client)));
     }
 
     private void run(Client client) {
         try {
-            client.run();
+            client.run(() -> stopping);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
@@ -162,7 +185,7 @@ final class ClusterUnderTest implements AutoCloseable {
 
     /** Status of the cluster according to a node, or null if it does not answer. */
     @Nullable ClusterStatus status(ClusterNode node) {
-        try (Connection connection = new Connection(node.address(), 2_000)) {
+        try (Connection connection = new Connection(node.address(), STATUS_TIMEOUT_MILLIS)) {
             RespValue reply = connection.call("INFO", "cluster");
             return ClusterInfo.parse(reply.toString()).orElse(null);
         } catch (IOException _) {

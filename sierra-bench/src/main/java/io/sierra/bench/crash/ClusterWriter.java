@@ -8,6 +8,7 @@ import io.sierra.client.resp.RespValue.Failed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +23,17 @@ import org.jspecify.annotations.Nullable;
  * pipelines. On shared streams it expects the last version that it knows, which may be outdated.
  */
 final class ClusterWriter {
+    /** Errors after which an append is sent again. */
+    static final Set<String> PASSING =
+            Set.of(
+                    "TRYAGAIN",
+                    "UNKNOWN",
+                    "CLUSTERDOWN",
+                    "MAILBOXFULL",
+                    "WRITEERR",
+                    "DBOPFAILED",
+                    "ACTORSTOPPED");
+
     private static final int OWN_STREAMS = 3;
     private static final int MAX_TRANSACTION = 5;
     private static final int MAX_PIPELINE = 12;
@@ -77,8 +89,12 @@ final class ClusterWriter {
         return "shared-" + partition;
     }
 
-    /** Appends until {@code isStopping}; every append has an outcome then. */
-    void run(BooleanSupplier isStopping) throws InterruptedException {
+    /**
+     * Appends until {@code isStopping}; every append has an outcome then.
+     *
+     * @param slowness factor of the pauses between appends
+     */
+    void run(BooleanSupplier isStopping, int slowness) throws InterruptedException {
         while (!isStopping.getAsBoolean()) {
             List<Attempt> attempts = attempts();
             attempts.forEach(ledger::add);
@@ -86,7 +102,7 @@ final class ClusterWriter {
             if (random.nextInt(10) == 0) {
                 readOwnWrites();
             }
-            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS + 1));
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(slowness * MAX_PAUSE_MILLIS + 1));
         }
         client.close();
     }
@@ -199,14 +215,9 @@ final class ClusterWriter {
                             attempt);
                 }
             }
-            case "TRYAGAIN",
-                    "UNKNOWN",
-                    "CLUSTERDOWN",
-                    "MAILBOXFULL",
-                    "WRITEERR",
-                    "DBOPFAILED",
-                    "ACTORSTOPPED" -> {}
-            default -> throw new Violation(refusal.message() + ": " + attempt);
+            default ->
+                    Violation.unless(
+                            PASSING.contains(refusal.code()), "%s: %s", refusal.message(), attempt);
         }
     }
 

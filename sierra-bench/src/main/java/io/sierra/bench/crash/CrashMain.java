@@ -49,9 +49,15 @@ final class CrashMain implements Callable<Integer> {
     @Option(
             names = "--from",
             paramLabel = "COMMIT",
-            defaultValue = Release.LAST,
-            description = "The version that upgrade begins with; ${DEFAULT-VALUE}.")
-    String release = Release.LAST;
+            split = ",",
+            defaultValue = Release.WITH_CLUSTERS,
+            description = "The versions that upgrade begins with, in turn; ${DEFAULT-VALUE}.")
+    List<String> releases = new ArrayList<>();
+
+    @Option(
+            names = "--port",
+            description = "First of the 200 ports that a cluster may use; free ones by default.")
+    @Nullable Integer firstPort;
 
     @Option(names = "--seed", description = "Of what is chosen at random; random by default.")
     @Nullable Long seed;
@@ -82,9 +88,9 @@ final class CrashMain implements Callable<Integer> {
             return 0;
         }
         Path work = directory == null ? Files.createTempDirectory("crash-test") : directory;
+        ClusterOptions clusters = new ClusterOptions(nodes, releases, firstPort);
         ScenarioRunner runner =
-                new ScenarioRunner(
-                        home.toAbsolutePath().normalize(), work, nodes, release, System.out);
+                new ScenarioRunner(home.toAbsolutePath().normalize(), work, clusters, System.out);
         long firstSeed = seed == null ? new Random().nextInt(1_000_000_000) : seed;
         List<ScenarioRunner.Result> results = new ArrayList<>();
         for (Scenario scenario : chosen) {

@@ -56,18 +56,29 @@ final class ErasedStreams {
     }
 
     private void erase(Connection server, String stream, UUID key) throws IOException {
-        synchronized (this) {
-            unanswered.add(stream);
-        }
+        var _ = onSent(stream);
         RespValue reply = server.call("EERASE", stream, "-", "+", "PARTITION_KEY", key);
         if (reply instanceof Dictionary answer) {
-            synchronized (this) {
-                if (answer.number("events") > 0) {
-                    erased.merge(stream, answer.number("last_version"), Math::max);
-                }
-                unanswered.remove(stream);
-            }
+            onAnswer(stream, answer);
         }
+    }
+
+    /** Notes an erasure before it is sent; false if an earlier one has no outcome. */
+    synchronized boolean onSent(String stream) {
+        return unanswered.add(stream);
+    }
+
+    /** Notes the answer to an erasure from the stream's beginning. */
+    synchronized void onAnswer(String stream, Dictionary answer) throws IOException {
+        if (answer.number("events") > 0) {
+            erased.merge(stream, answer.number("last_version"), Math::max);
+        }
+        unanswered.remove(stream);
+    }
+
+    /** Notes a refusal, by which nothing is erased. */
+    synchronized void onRefusal(String stream) {
+        unanswered.remove(stream);
     }
 
     /** Whether a stored event may be shown like this. */
@@ -76,21 +87,27 @@ final class ErasedStreams {
         return isErased == isCertain || (isErased && unanswered.contains(event.stream()));
     }
 
-    /** Waits until all erasures are carried out. */
+    /** Waits until this server says that all erasures are carried out, on all nodes. */
     void awaitEnd(Connection server) throws IOException, InterruptedException {
         Violation.unlessWithin(
                 PATIENCE_SECONDS,
-                () -> waiting(server).equals("0"),
-                () -> "erasures are not carried out: " + waiting(server));
+                () ->
+                        report(server) instanceof RespValue.Array(List<RespValue> nodes)
+                                && nodes.stream().allMatch(ErasedStreams::isDone),
+                () -> "erasures are not carried out: " + report(server));
     }
 
-    private static String waiting(Connection server) {
+    private static boolean isDone(RespValue node) {
+        return node instanceof Dictionary(Map<String, RespValue> fields)
+                && fields.get("waiting") instanceof RespValue.Int(long waiting)
+                && waiting == 0;
+    }
+
+    private static RespValue report(Connection server) {
         try {
-            return server.call("EERASED") instanceof RespValue.Array(List<RespValue> nodes)
-                    ? Long.toString(nodes.getFirst().asDictionary().number("waiting"))
-                    : "";
+            return server.call("EERASED");
         } catch (IOException e) {
-            return e.toString();
+            return new RespValue.Failed(e.toString());
         }
     }
 

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 
 /** The program of an older commit, built beside the present one. */
 final class Release {
-    /** Last release before this version. */
-    static final String LAST = "01e81964";
+    /** Releases before this version that have clusters, separated by commas. */
+    static final String WITH_CLUSTERS = "01e81964,f8244ad8";
 
     private static final String JAR = "sierra-server/target/sierra-server.jar";
 
@@ -58,9 +58,9 @@ final class Release {
                             // The first releases have no quick build, and would run all tests.
                             + " ./mvnw -q -Dquick -Dmaven.test.skip -Dspotless.check.skip"
                             + " -pl sierra-server -am package; cd sierra-server/target;"
-                            // Links the files to the places of a checked build.
+                            // Links the places of a checked and of a quick build to each other.
                             + " if [ -d unchecked ]; then ln -s unchecked/lib unchecked/*.jar .;"
-                            + " fi";
+                            + " else ln -s . unchecked; fi";
             Shell.run("/bin/sh", "-c", script);
         }
         return directory;

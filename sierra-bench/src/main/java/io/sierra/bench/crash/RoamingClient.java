@@ -3,6 +3,7 @@ package io.sierra.bench.crash;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -15,9 +16,16 @@ import org.jspecify.annotations.Nullable;
 final class RoamingClient implements AutoCloseable {
     private static final int REST_MILLIS = 10;
 
+    /** Most doublings of the timeout: on a slow machine no reply might ever come within it. */
+    private static final int MAX_DOUBLINGS = 4;
+
+    /** Silent nodes in a row after which the timeout doubles. */
+    private static final int TIMEOUTS_OF_DOUBLING = 3;
+
     private final List<InetSocketAddress> nodes;
     private final SplittableRandom random;
     private final int timeoutMillis;
+    private int timeoutsInARow;
     private int node;
     private long connections;
     private @Nullable Connection connection;
@@ -62,7 +70,8 @@ final class RoamingClient implements AutoCloseable {
         try {
             Connection open = connection;
             if (open == null) {
-                open = new Connection(nodes.get(node), timeoutMillis);
+                int doublings = Math.min(timeoutsInARow / TIMEOUTS_OF_DOUBLING, MAX_DOUBLINGS);
+                open = new Connection(nodes.get(node), timeoutMillis << doublings);
                 connection = open;
                 connections++;
             }
@@ -71,7 +80,9 @@ final class RoamingClient implements AutoCloseable {
                 open.send(reply -> handler.onReply(index, reply), commands.get(i));
             }
             open.awaitReplies();
-        } catch (IOException _) {
+            timeoutsInARow = 0;
+        } catch (IOException e) {
+            timeoutsInARow += e instanceof SocketTimeoutException ? 1 : 0;
             move();
             TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
         }

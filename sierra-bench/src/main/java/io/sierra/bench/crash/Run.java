@@ -13,8 +13,7 @@ final class Run {
     private final Path home;
     private final Path directory;
     private final int rounds;
-    private final int nodes;
-    private final String release;
+    private final ClusterOptions clusters;
     private final SplittableRandom random;
     private final PrintStream out;
     private final Map<String, Long> counts = new LinkedHashMap<>();
@@ -26,22 +25,18 @@ final class Run {
      * @param home the project's directory
      * @param directory an empty one, for all files of the run
      * @param rounds number of repetitions, for scenarios with rounds
-     * @param nodes of each cluster
-     * @param release commit of the version that is upgraded
      */
     Run(
             Path home,
             Path directory,
             int rounds,
-            int nodes,
-            String release,
+            ClusterOptions clusters,
             long seed,
             PrintStream out) {
         this.home = home;
         this.directory = directory;
         this.rounds = rounds;
-        this.nodes = nodes;
-        this.release = release;
+        this.clusters = clusters;
         this.random = new SplittableRandom(seed);
         this.out = out;
     }
@@ -59,11 +54,11 @@ final class Run {
     }
 
     int nodes() {
-        return nodes;
+        return clusters.nodes();
     }
 
-    String release() {
-        return release;
+    ClusterOptions clusters() {
+        return clusters;
     }
 
     SplittableRandom random() {

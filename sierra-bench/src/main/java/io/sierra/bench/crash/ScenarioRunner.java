@@ -11,8 +11,7 @@ import java.util.stream.Collectors;
 final class ScenarioRunner {
     private final Path home;
     private final Path work;
-    private final int nodes;
-    private final String release;
+    private final ClusterOptions clusters;
     private final PrintStream out;
 
     /**
@@ -20,14 +19,11 @@ final class ScenarioRunner {
      *
      * @param home the project's directory
      * @param work parent of the scenarios' directories
-     * @param nodes of each cluster
-     * @param release commit of the version that is upgraded
      */
-    ScenarioRunner(Path home, Path work, int nodes, String release, PrintStream out) {
+    ScenarioRunner(Path home, Path work, ClusterOptions clusters, PrintStream out) {
         this.home = home;
         this.work = work;
-        this.nodes = nodes;
-        this.release = release;
+        this.clusters = clusters;
         this.out = out;
     }
 
@@ -51,26 +47,14 @@ final class ScenarioRunner {
             return skipped(scenario, "needs " + String.join(", ", missing));
         }
         String replay =
-                "bin/crash-test --seed %d --rounds %d%s%s %s"
-                        .formatted(
-                                seed,
-                                rounds,
-                                nodes == 3 ? "" : " --nodes " + nodes,
-                                release.equals(Release.LAST) ? "" : " --from " + release,
-                                scenario.name());
+                "bin/crash-test --seed %d --rounds %d%s %s"
+                        .formatted(seed, rounds, clusters.asFlags(), scenario.name());
         out.println("=== " + scenario.name() + ": " + replay);
         Path directory = work.resolve(scenario.name());
         Directories.delete(directory);
         Files.createDirectories(directory);
         Run run =
-                new Run(
-                        home,
-                        directory,
-                        rounds,
-                        nodes,
-                        release,
-                        seed + scenario.name().hashCode(),
-                        out);
+                new Run(home, directory, rounds, clusters, seed + scenario.name().hashCode(), out);
         long start = System.nanoTime();
         Outcome outcome = Outcome.FAILED;
         String details;

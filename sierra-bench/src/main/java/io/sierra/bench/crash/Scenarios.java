@@ -105,7 +105,8 @@ final class Scenarios {
                             Need.POSTGRESQL),
                     Scenario.of(
                             "upgrade",
-                            "nodes of an earlier release get this version one by one, under load",
+                            "nodes go from an earlier release to this version and back, under load"
+                                    + " and kills",
                             UpgradeScenario::run));
 
     private Scenarios() {}

@@ -77,6 +77,24 @@ final class ServerProcess implements AutoCloseable {
         return command;
     }
 
+    /** Makes the archive of classes as {@code bin/sierradb} does, which halves later starts. */
+    static void archiveClasses(Path home) throws IOException, InterruptedException {
+        Path script = home.resolve("bin/class-archive.sh");
+        Path jar = buildOf(home).resolve("sierra-server.jar");
+        Path archive = buildOf(home).resolve("sierra-server.jsa");
+        if (Files.exists(script) && jar.toFile().lastModified() > archive.toFile().lastModified()) {
+            Shell.run(
+                    "/bin/sh",
+                    "-c",
+                    ". \"$0\"; make_class_archive \"$@\"",
+                    script.toString(),
+                    program(home).getFirst(),
+                    home.resolve("bin/jvm.options").toString(),
+                    jar.toString(),
+                    archive.toString());
+        }
+    }
+
     /**
      * Class path with the packaged server, in one file, because the process keeps each file of its
      * class path open. If the build has made no jar, the class path of this program.

@@ -27,7 +27,7 @@ record StoredEvent(
                         event.number("stream_version"));
         Violation.unless(
                 isErased(value)
-                        || stored.isOrder()
+                        || stored.isOfServer()
                         || Content.isOf(
                                 id,
                                 event.text("event_name"),
@@ -43,9 +43,9 @@ record StoredEvent(
         return event.asDictionary().text("event_name").equals("$erased");
     }
 
-    /** Whether it is no event of a writer, but an order to erase some. */
-    boolean isOrder() {
-        return stream.equals("$erased");
+    /** Whether it is no event of a writer, but an order to erase or the state of a group. */
+    boolean isOfServer() {
+        return stream.equals("$erased") || stream.startsWith("$group-");
     }
 
     Attempt.Position position() {

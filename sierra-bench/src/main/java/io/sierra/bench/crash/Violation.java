@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private static final int SHOWN = 10;
+    private static final int MIN_POLL_MILLIS = 10;
+    private static final int MAX_POLL_MILLIS = 500;
 
     Violation(String what) {
         super(what);
@@ -25,12 +27,14 @@ final class Violation extends RuntimeException {
     /** Waits for a condition; throws unless it holds within this time. */
     static void unlessWithin(int seconds, BooleanSupplier condition, Supplier<String> what)
             throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        long begin = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() >= deadline) {
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
+            if (millis >= TimeUnit.SECONDS.toMillis(seconds)) {
                 throw new Violation("%s within %d s".formatted(what.get(), seconds));
             }
-            TimeUnit.MILLISECONDS.sleep(10);
+            // Asks less and less often, or it takes a slow machine's time from the servers.
+            TimeUnit.MILLISECONDS.sleep(Math.clamp(millis / 4, MIN_POLL_MILLIS, MAX_POLL_MILLIS));
         }
     }
 

@@ -215,11 +215,7 @@ final class Writer {
     static List<Position> positionsOf(Attempt attempt, Dictionary reply) throws IOException {
         int partitionId = (int) reply.number("partition_id");
         if (attempt.events().size() == 1) {
-            return List.of(
-                    new Position(
-                            partitionId,
-                            reply.number("partition_sequence"),
-                            reply.number("stream_version")));
+            return List.of(Position.of(reply));
         }
         List<Position> positions = new ArrayList<>();
         if (reply.get("events") instanceof RespValue.Array(List<RespValue> events)) {

@@ -11,8 +11,6 @@ import org.junit.jupiter.api.io.TempDir;
  * bin/crash-test} has all of them, for any duration.
  */
 abstract class ShortScenarios {
-    private static final int NODES = 3;
-
     @TempDir Path directory;
 
     final void run(String name, int rounds) throws Exception {
@@ -21,7 +19,7 @@ abstract class ShortScenarios {
         long seed = Long.getLong("sierra.seed", System.nanoTime() % 1_000_000_000);
         ScenarioRunner runner =
                 new ScenarioRunner(
-                        Path.of("..").toRealPath(), directory, NODES, Release.LAST, System.out);
+                        Path.of("..").toRealPath(), directory, ClusterOptions.DEFAULTS, System.out);
 
         ScenarioRunner.Result result = runner.run(scenario, rounds, seed, true);
 
