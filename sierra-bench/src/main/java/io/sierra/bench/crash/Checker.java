@@ -15,7 +15,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -285,11 +284,11 @@ final class Checker {
 
     /** Number in a reply, -1 for none. Repeats the command while a cluster has no leader. */
     private static long latest(Connection server, Object... command) throws IOException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        Deadline deadline = new Deadline(PATIENCE_SECONDS);
         RespValue reply = server.call(command);
         while (reply instanceof RespValue.Failed refusal
                 && refusal.code().equals("TRYAGAIN")
-                && System.nanoTime() < deadline) {
+                && !deadline.isOver()) {
             reply = server.call(command); // the server waits before it refuses
         }
         return reply instanceof RespValue.Null ? -1 : reply.asNumber();

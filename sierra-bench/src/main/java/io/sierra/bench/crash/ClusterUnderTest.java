@@ -275,11 +275,11 @@ final class ClusterUnderTest implements AutoCloseable {
 
     /** Waits until all nodes have confirmed the same entries, and none are under way. */
     void awaitEqualLogs() throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        Deadline deadline = new Deadline(PATIENCE_SECONDS);
         List<String> ends = ends();
         while (Set.copyOf(ends).size() > 1 || ends.contains("")) {
             Violation.unless(
-                    System.nanoTime() < deadline,
+                    !deadline.isOver(),
                     "after %d s logs still end in different places:\n  %s",
                     PATIENCE_SECONDS,
                     String.join("\n  ", ends));

@@ -148,11 +148,11 @@ final class ClusterWriter {
     /** Sends attempts, and repeats those without an outcome until all have one. */
     private void settle(List<Attempt> attempts) throws InterruptedException {
         long begin = System.nanoTime();
-        long deadline = begin + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        Deadline deadline = new Deadline(PATIENCE_SECONDS);
         List<Attempt> open = attempts;
         while (!open.isEmpty()) {
             Violation.unless(
-                    System.nanoTime() < deadline,
+                    !deadline.isOver(),
                     "no outcome after %d s, the last refusal was %s: %s",
                     PATIENCE_SECONDS,
                     lastRefusal,

@@ -187,8 +187,8 @@ final class Follower implements AutoCloseable {
                 }
             }
         }
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        while (!hasSeen(expected) && System.nanoTime() < deadline) {
+        Deadline deadline = new Deadline(PATIENCE_SECONDS);
+        while (!hasSeen(expected) && !deadline.isOver()) {
             RuntimeException failed = failure;
             if (failed != null) {
                 throw failed;

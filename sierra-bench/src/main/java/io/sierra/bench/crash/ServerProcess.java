@@ -131,9 +131,9 @@ final class ServerProcess implements AutoCloseable {
 
     /** Waits until the server accepts connections; false if it ended instead. */
     boolean awaitReady() throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        Deadline deadline = new Deadline(TIMEOUT_SECONDS);
         while (address == null && process.isAlive()) {
-            if (System.nanoTime() > deadline) {
+            if (deadline.isOver()) {
                 throw new IOException("the server is not ready after " + TIMEOUT_SECONDS + " s");
             }
             Thread.sleep(POLL_MILLIS);
@@ -189,8 +189,11 @@ final class ServerProcess implements AutoCloseable {
 
     /** Waits for the end of the process; returns the exit code. */
     int awaitExit(int timeoutSeconds) throws IOException, InterruptedException {
-        if (!process.waitFor(timeoutSeconds, TimeUnit.SECONDS)) {
-            throw new IOException("the server has not ended after " + timeoutSeconds + " s");
+        Deadline deadline = new Deadline(timeoutSeconds);
+        while (!process.waitFor(1, TimeUnit.SECONDS)) {
+            if (deadline.isOver()) {
+                throw new IOException("the server has not ended after " + timeoutSeconds + " s");
+            }
         }
         reading.join();
         return process.exitValue();

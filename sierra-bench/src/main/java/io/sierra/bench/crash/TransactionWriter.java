@@ -88,9 +88,10 @@ final class TransactionWriter implements ClusterUnderTest.Client {
 
     private void settle(Attempt attempt) throws InterruptedException {
         long begin = System.nanoTime();
+        Deadline deadline = new Deadline(PATIENCE_SECONDS);
         while (attempt.outcome() == Outcome.UNKNOWN) {
             Violation.unless(
-                    System.nanoTime() - begin < TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS),
+                    !deadline.isOver(),
                     "no outcome after %d s, the last refusal was %s: %s",
                     PATIENCE_SECONDS,
                     lastRefusal,

@@ -27,12 +27,12 @@ final class Violation extends RuntimeException {
     /** Waits for a condition; throws unless it holds within this time. */
     static void unlessWithin(int seconds, BooleanSupplier condition, Supplier<String> what)
             throws InterruptedException {
-        long begin = System.nanoTime();
+        Deadline deadline = new Deadline(seconds);
         while (!condition.getAsBoolean()) {
-            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
-            if (millis >= TimeUnit.SECONDS.toMillis(seconds)) {
+            if (deadline.isOver()) {
                 throw new Violation("%s within %d s".formatted(what.get(), seconds));
             }
+            long millis = deadline.waitedMillis();
             // Asks less and less often, or it takes a slow machine's time from the servers.
             TimeUnit.MILLISECONDS.sleep(Math.clamp(millis / 4, MIN_POLL_MILLIS, MAX_POLL_MILLIS));
         }

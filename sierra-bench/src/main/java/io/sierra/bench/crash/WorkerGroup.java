@@ -127,12 +127,12 @@ final class WorkerGroup implements AutoCloseable {
     }
 
     private void delete() throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        Deadline deadline = new Deadline(PATIENCE_SECONDS);
         try (Connection server = new Connection(nodes.getFirst())) {
             while (server.call("EGROUP", NAME, "DELETE") instanceof Failed refusal
                     && !refusal.code().equals("NOTFOUND")) {
                 Violation.unless(
-                        System.nanoTime() < deadline,
+                        !deadline.isOver(),
                         "a group whose members have left cannot be deleted: %s",
                         refusal.message());
                 TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
