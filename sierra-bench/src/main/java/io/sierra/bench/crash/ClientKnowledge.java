@@ -73,7 +73,7 @@ final class ClientKnowledge {
                 .wasSeen(event.partitionSequence(), now, "shown by node " + node);
         StoredEvent before = seen.putIfAbsent(event.id(), event);
         Violation.unless(
-                before == null || before.equals(event),
+                before == null || before.isSameAs(event),
                 "node %d shows %s, which was %s",
                 node,
                 event,
@@ -121,7 +121,7 @@ final class ClientKnowledge {
         for (StoredEvent event : seen.values()) {
             List<StoredEvent> events = partitions.get(event.partitionId());
             if (event.partitionSequence() >= events.size()
-                    || !events.get((int) event.partitionSequence()).equals(event)) {
+                    || !events.get((int) event.partitionSequence()).isSameAs(event)) {
                 problems.add("was shown, and is not there: " + event);
             }
         }

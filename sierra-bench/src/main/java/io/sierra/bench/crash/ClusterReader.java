@@ -110,7 +110,7 @@ final class ClusterReader {
         Violation.unless(
                 last == null
                         || client.connections() != connection
-                        || (!events.isEmpty() && events.getFirst().equals(last)),
+                        || (!events.isEmpty() && events.getFirst().isSameAs(last)),
                 "node %d has shown %s on a connection, and later there is %s",
                 client.node(),
                 last,

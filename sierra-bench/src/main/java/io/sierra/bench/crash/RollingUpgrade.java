@@ -236,10 +236,10 @@ final class RollingUpgrade {
     private void finish(WorkerGroup group) throws IOException, InterruptedException {
         cluster.stopLoad();
         group.finish(cluster.ledger());
-        cluster.check(false);
         try (Connection server = new Connection(shuffledNodes().getFirst().address())) {
             cluster.erased().awaitEnd(server);
         }
+        cluster.check(false);
         cluster.stopAndVerify();
         for (ClusterNode node : cluster.nodes()) {
             cluster.erased().requireGone(node.data());

@@ -14,6 +14,9 @@ record StoredEvent(
         long partitionSequence,
         long streamVersion) {
 
+    /** Version of the UUIDs that an erasure gives to transactions. */
+    private static final int VERSION_OF_NEW_IDS = 8;
+
     static StoredEvent of(RespValue value) throws IOException {
         Dictionary event = value.asDictionary();
         UUID id = UUID.fromString(event.text("event_id"));
@@ -46,6 +49,19 @@ record StoredEvent(
     /** Whether it is no event of a writer, but an order to erase or the state of a group. */
     boolean isOfServer() {
         return stream.equals("$erased") || stream.startsWith("$group-");
+    }
+
+    /**
+     * Whether it is the event that was read at another time. An erasure in between may have given
+     * the transaction a new id, if an early release has written it.
+     */
+    boolean isSameAs(StoredEvent other) {
+        return id.equals(other.id)
+                && stream.equals(other.stream)
+                && position().equals(other.position())
+                && (transactionId.equals(other.transactionId)
+                        || transactionId.version() == VERSION_OF_NEW_IDS
+                        || other.transactionId.version() == VERSION_OF_NEW_IDS);
     }
 
     Attempt.Position position() {
