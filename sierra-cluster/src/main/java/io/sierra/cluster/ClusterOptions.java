@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param keys file with the key that all nodes have; null if they trust the network
  * @param moveBytesPerSecond limit for copies to nodes that do not have a partition yet
  * @param clientAddress where clients connect to this node, to be shown
+ * @param tlsAddress where they do by TLS; empty if they cannot
  * @param version of this program, to be shown
  * @param patience longest wait of an append for a leader
  */
@@ -33,6 +34,7 @@ public record ClusterOptions(
         @Nullable Path keys,
         long moveBytesPerSecond,
         String clientAddress,
+        String tlsAddress,
         String version,
         Duration patience) {
     /**
@@ -50,6 +52,34 @@ public record ClusterOptions(
             throw new IllegalArgumentException(
                     "multicast lets everybody past the keys: name peers");
         }
+    }
+
+    /** Options of a node without TLS for clients. */
+    public ClusterOptions(
+            int nodeIndex,
+            int nodeCount,
+            int replicationFactor,
+            InetSocketAddress address,
+            List<String> peers,
+            boolean multicast,
+            @Nullable Path keys,
+            long moveBytesPerSecond,
+            String clientAddress,
+            String version,
+            Duration patience) {
+        this(
+                nodeIndex,
+                nodeCount,
+                replicationFactor,
+                address,
+                peers,
+                multicast,
+                keys,
+                moveBytesPerSecond,
+                clientAddress,
+                /* tlsAddress= */ "",
+                version,
+                patience);
     }
 
     /** Number of copies of each partition in a cluster of so many nodes. */

@@ -40,6 +40,7 @@ public record ClusterStatus(
      * @param upSinceMillis start of its process, since the Unix epoch; 0 if it was never seen
      * @param address where the other nodes reach it; empty if it was never seen
      * @param clientAddress where clients do; empty if it was never seen
+     * @param tlsAddress where clients do by TLS; empty if it has told none
      * @param usableBytes room on its disk
      * @param totalBytes length of its disk; 0 if that is not known
      * @param wantedNodes desired number of nodes, as far as it knows; 0 if it was never seen
@@ -56,6 +57,7 @@ public record ClusterStatus(
             long upSinceMillis,
             String address,
             String clientAddress,
+            String tlsAddress,
             String version,
             long usableBytes,
             long totalBytes,
@@ -84,6 +86,7 @@ public record ClusterStatus(
                     upSinceMillis,
                     address,
                     clientAddress,
+                    /* tlsAddress= */ "",
                     version,
                     usableBytes,
                     totalBytes,

@@ -1,7 +1,9 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.FeatureAgreement;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Membership;
@@ -21,6 +23,7 @@ import io.sierra.cluster.replica.ReplicaAgent;
 import io.sierra.cluster.replica.ReplicaContext;
 import io.sierra.cluster.replica.ReplicaLimits;
 import io.sierra.cluster.replica.Replicas;
+import io.sierra.cluster.routing.AppendGate;
 import io.sierra.cluster.routing.AppendRouter;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.transport.PeerTransport;
@@ -69,10 +72,6 @@ import org.slf4j.event.Level;
  * their messages to the parts that they are for.
  */
 final class ClusterWriters implements Writers, PeerTransport.Listener {
-    /** Features that a store gets when the first of its events needs them. */
-    private static final List<String> LATER_FEATURES =
-            List.of(Features.LONG_IDS, Features.ERASURES);
-
     private static final Logger LOG = LoggerFactory.getLogger(ClusterWriters.class);
 
     private static final long TICK_MILLIS = 50;
@@ -135,6 +134,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     /** Owned by {@link #looks}, as all below is. */
     private final Membership membership;
 
+    private final FeatureAgreement features;
     private final Hello.Layout layout;
     private final boolean isEmpty;
     private final Map<Integer, String> refusals = new HashMap<>();
@@ -172,13 +172,11 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
      *
      * @param missing nodes without which the cluster cannot begin
      * @param protocol newest version that all understand
-     * @param refusalOfLongIds null if all nodes support them
      */
     private record Nodes(
             int nodeCount,
             int replicationFactor,
             int protocol,
-            Failure.@Nullable InvalidArgument refusalOfLongIds,
             List<ClusterStatus.Member> members,
             List<Integer> missing,
             @Nullable Placement placement,
@@ -222,8 +220,17 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                         resize,
                         wanted,
                         isEmpty);
+        // Half of an append's patience, so that it is told which node it has waited for.
+        this.features =
+                new FeatureAgreement(
+                        membership,
+                        store,
+                        device,
+                        new FeaturePeers(),
+                        options.patience().dividedBy(2),
+                        System::nanoTime);
         if (identity.clusterId() != null || !isEmpty) {
-            membership.onFeatures(store.features());
+            features.onStore();
         }
         if (wanted.nodeCount() != options.nodeCount()) {
             tellOf(resize);
@@ -268,6 +275,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                         options.nodeIndex(),
                         known::leaderOf,
                         replicas::offer,
+                        this::refusalOf,
                         transport::send,
                         shown,
                         options.patience(),
@@ -306,7 +314,6 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         this.connectivity =
                 new ClusterConnectivity(options.nodeIndex(), known, signs, options.patience());
         table.onLeaderChanged(this::onLeaderChanged);
-        store.onNewFeature(this::allowFeature);
         this.threads = new OwnerThreads("sierra-bucket", replicas.agents());
         remote.listen(new FromElsewhere());
         announce();
@@ -315,6 +322,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         if (identity.isFounding()) {
             replicas.found(serveFrom());
         }
+        store.onNewFeature((feature, _) -> adoptFeature(feature));
         transport.start(this);
         var _ =
                 looks.scheduleAtFixedRate(
@@ -357,8 +365,9 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                 room,
                 options.address().getHostString() + ":" + options.address().getPort(),
                 options.clientAddress(),
+                options.tlsAddress(),
                 options.version(),
-                Protocol.ownWith(membership.knowledge().needed()),
+                membership.protocol(),
                 membership.knowledge());
     }
 
@@ -515,14 +524,6 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                 tellOfRelease(node, hello.release());
             }
         }
-        if (membership.isMember(node)) {
-            for (String feature : LATER_FEATURES) {
-                if (hello.knowledge().needed().contains(feature)
-                        && !store.features().contains(feature)) {
-                    followFeature(feature);
-                }
-            }
-        }
         admit(node);
         remote.onNode(node, membership.isUp(node));
         Wanted wanted = membership.wanted();
@@ -552,43 +553,40 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         }
     }
 
-    /**
-     * Gives the store a feature, because another node has it and may soon send what it is about.
-     */
-    private void followFeature(String feature) {
-        try {
-            addFeature(feature);
-        } catch (IOException e) {
-            LOG.error("cannot write down that the store has {}", feature, e); // tried again
+    private final class FeaturePeers implements FeatureAgreement.Peers {
+        @Override
+        public boolean isHeardSince(int node, long nanos) {
+            return signs.isHeardSince(node, nanos);
+        }
+
+        @Override
+        public void onKnowledge() {
+            membership.known().forEach(ClusterWriters.this::admit);
+            announce();
         }
     }
 
     /**
-     * Gives the store a feature, and shuts out nodes that do not know it before this one sends them
-     * what it is about.
+     * Gives the store the feature of a record that a leader has taken: new ones have passed {@link
+     * #refusalOf}. Threads of buckets wait for this, once.
      */
-    private void addFeature(String feature) throws IOException {
-        store.addFeature(feature);
-        membership.onFeatures(store.features());
-        membership.known().forEach(this::admit);
-        announce();
-    }
-
-    /** See {@link EventStore.NewFeature}; threads of buckets wait for this, once. */
-    private @Nullable Failure allowFeature(String feature, boolean isNew) throws IOException {
+    private @Nullable Failure adoptFeature(String feature) throws IOException {
         return onLooks(() -> {
-            Failure refusal = isNew ? refusalOf(feature) : null;
-            if (refusal == null) {
-                addFeature(feature);
-            }
-            return refusal;
+            features.agree(feature);
+            return null;
         });
     }
 
-    private @Nullable Failure refusalOf(String feature) {
-        return feature.equals(Features.LONG_IDS)
-                ? membership.refusalOfLongIds()
-                : membership.refusalOfErasures();
+    /** See {@link AppendGate}. */
+    private @Nullable Failure refusalOf(AppendRequest request, int partitionId, int leader) {
+        if (!request.checks().isEmpty()) {
+            String refusal = remote.releases().refusalOf(Capability.CHECKS, leader);
+            if (refusal != null) {
+                return new Failure.InvalidArgument(refusal);
+            }
+        }
+        String feature = Features.neededBy(partitionId, request.partitionKey(), request.events());
+        return feature == null ? null : features.refusalOf(feature, partitionId);
     }
 
     /** Accepts messages of a node only if it belongs to the same cluster. */
@@ -656,6 +654,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         followSize();
         allVoters = allVoters();
         connectivity.setNodes(allVoters);
+        features.look(allVoters);
         lags.set(options.nodeIndex(), ownLag());
         followRoom();
         nodes = nodesNow();
@@ -747,7 +746,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                 if (isEmpty) {
                     store.setFeatures(membership.featuresIn(cluster));
                 }
-                membership.onFeatures(store.features());
+                features.onStore();
             }
             identity.write(device);
         } catch (IOException e) {
@@ -825,16 +824,17 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
 
     @Override
     public @Nullable Failure offer(AppendRequest request) {
-        Failure refusal = nodes.refusalOfLongIds();
-        boolean isRefused =
-                refusal != null && request.events().stream().anyMatch(e -> e.streamId().isLong());
-        if (isRefused) {
-            return refusal;
+        Nodes heard = nodes;
+        if (!request.checks().isEmpty() && heard.protocol() < Protocol.WITH_CHECKS) {
+            // Whichever node leads: the answer does not depend on the partition.
+            for (ClusterStatus.Member node : heard.members()) {
+                if (node.takesPart() && !node.release().has(Capability.CHECKS)) {
+                    return new Failure.InvalidArgument(
+                            node.release().refusalOf(Capability.CHECKS, node.index()));
+                }
+            }
         }
-        return !request.checks().isEmpty() && nodes.protocol() < Protocol.WITH_CHECKS
-                ? new Failure.InvalidArgument(
-                        "ECHECK needs a cluster whose nodes all know it: upgrade them first")
-                : router.offer(request);
+        return router.offer(request);
     }
 
     @Override
@@ -930,7 +930,6 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                 size.isAgreed() ? size.nodeCount() : wanted.nodeCount(),
                 size.isAgreed() ? size.replicationFactor() : wanted.replicationFactor(),
                 membership.commonProtocol(),
-                membership.refusalOfLongIds(),
                 members,
                 membership.missing(),
                 membership.placement(),
@@ -961,6 +960,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                         hello.startedAtMillis(),
                         hello.address(),
                         hello.clientAddress(),
+                        hello.tlsAddress(),
                         hello.version(),
                         hello.room().usableBytes(),
                         hello.room().totalBytes(),

@@ -63,6 +63,12 @@ final class Heartbeats {
         return isTime(heardNanos.get(node));
     }
 
+    /** Whether the last message of a node came after this time, and lately. Any thread. */
+    boolean isHeardSince(int node, long nanos) {
+        long heard = heardNanos.get(node);
+        return isTime(heard) && heard - nanos > 0;
+    }
+
     /** Whether the process of a node has ended, so that no other node hears it either. */
     boolean hasEnded(int node) {
         return heardNanos.get(node) == ENDED;

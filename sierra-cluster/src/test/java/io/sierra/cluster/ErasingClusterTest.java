@@ -165,8 +165,19 @@ final class ErasingClusterTest {
                         Objects.requireNonNull(full.clusterStatus()).partitions().stream()
                                 .allMatch(partition -> partition.voters().size() == NODES));
         disk.setUsableBytes(0);
+        // Not erased, and longer than the reserve: the order waits behind one of them.
+        NewEvent filler =
+                new NewEvent(
+                        StreamId.of("filler"),
+                        "Filled".getBytes(UTF_8),
+                        null,
+                        new ExpectedVersion.Any(),
+                        NewEvent.NOW,
+                        new byte[0],
+                        new byte[100_000]);
         while (full.stall().isEmpty()) {
-            append(cluster.node(0), "x".repeat(20_000));
+            assertThat(TestCluster.append(cluster.node(0), CUSTOMER.defaultPartitionKey(), filler))
+                    .isInstanceOf(AppendResult.Appended.class);
         }
     }
 
@@ -271,6 +282,9 @@ final class ErasingClusterTest {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
             cluster.store = cluster.store.withEraseDelayMillis(0);
             cluster.startAll();
+            append(cluster.node(0), "earlier");
+            TestCluster.await("all nodes are up", () -> countDone(cluster.node(0)) == NODES);
+            eraseAll(cluster.node(0)); // the first erasure needs every node
             append(cluster.node(0), SECRET);
             TestCluster.await("it has a copy", () -> !filesWithSecret(2).isEmpty());
             cluster.stop(2);

@@ -1,11 +1,16 @@
 package io.sierra.storage;
 
+import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Names of the features that a program has to know to work with a store. {@code meta.json} lists
@@ -41,6 +46,20 @@ public final class Features {
     /** Rule by which streams of a store with these features have their partition keys. */
     static KeyRule keyRule(Set<String> features) {
         return features.contains(TAGS) ? KeyRule.TAG : KeyRule.NAME;
+    }
+
+    /** Feature without which a transaction must not be stored; null if all releases read it. */
+    public static @Nullable String neededBy(
+            int partitionId, PartitionKey key, List<NewEvent> events) {
+        if (events.size() == 1 && Erasure.isOrder(partitionId, key, events.getFirst())) {
+            return ERASURES;
+        }
+        for (int i = 0; i < events.size(); i++) {
+            if (events.get(i).streamId().isLong()) {
+                return LONG_IDS;
+            }
+        }
+        return null;
     }
 
     /**

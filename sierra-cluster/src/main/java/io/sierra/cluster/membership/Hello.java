@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param startedAtMillis since the Unix epoch
  * @param address where other nodes reach it
  * @param clientAddress where clients do
+ * @param tlsAddress where clients do by TLS; empty if they cannot, or it does not tell
  * @param version of its program, to be shown
  */
 public record Hello(
@@ -43,6 +45,7 @@ public record Hello(
         Room room,
         String address,
         String clientAddress,
+        String tlsAddress,
         String version,
         Protocol protocol,
         Knowledge knowledge) {
@@ -71,10 +74,23 @@ public record Hello(
      *
      * @param known to its program
      * @param needed to work with its store; none as long as that is empty and of no cluster
+     * @param proposed needed ones that not all voters have confirmed, see {@link FeatureAgreement}
      */
-    public record Knowledge(Set<String> known, Set<String> needed) {
+    public record Knowledge(Set<String> known, Set<String> needed, Set<String> proposed) {
         /** Knowledge of programs that do not tell. */
         static final Knowledge UNTOLD = new Knowledge(Features.UNLISTED, Set.of());
+
+        /** Knowledge of a node that proposes nothing. */
+        public Knowledge(Set<String> known, Set<String> needed) {
+            this(known, needed, Set.of());
+        }
+
+        /** Features of which there may be records, so that every node has to know them. */
+        public Set<String> agreed() {
+            Set<String> agreed = new TreeSet<>(needed);
+            agreed.removeAll(proposed);
+            return agreed;
+        }
     }
 
     /**
@@ -149,6 +165,8 @@ public record Hello(
             out.writeUTF(String.join(SEPARATOR, knowledge.known));
             out.writeUTF(String.join(SEPARATOR, knowledge.needed));
             out.writeBoolean(room.isFull);
+            out.writeUTF(String.join(SEPARATOR, knowledge.proposed));
+            out.writeUTF(tlsAddress);
         } catch (IOException e) {
             throw new UncheckedIOException(e); // in memory
         }
@@ -184,6 +202,8 @@ public record Hello(
             Knowledge knowledge =
                     in.available() > 0 ? new Knowledge(names(in), names(in)) : Knowledge.UNTOLD;
             boolean isFull = in.available() > 0 && in.readBoolean();
+            Set<String> proposed = in.available() > 0 ? names(in) : Set.of();
+            String tlsAddress = in.available() > 0 ? in.readUTF() : "";
             return new Hello(
                     incarnation,
                     clusterId,
@@ -198,9 +218,10 @@ public record Hello(
                     new Room(usableBytes, totalBytes, isFull),
                     address,
                     clientAddress,
+                    tlsAddress,
                     version,
                     protocol,
-                    knowledge);
+                    new Knowledge(knowledge.known, knowledge.needed, proposed));
         }
     }
 

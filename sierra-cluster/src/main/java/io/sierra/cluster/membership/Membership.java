@@ -3,8 +3,6 @@ package io.sierra.cluster.membership;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Hello.Layout;
 import io.sierra.cluster.partition.Member;
-import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.Features;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,7 +35,7 @@ public final class Membership {
     private Wanted wanted;
 
     /** See {@link Features}; none as long as this node is empty and belongs to no cluster. */
-    private Set<String> features = Set.of();
+    private Hello.Knowledge knowledge = new Hello.Knowledge(Features.KNOWN, Set.of());
 
     /** Placement by {@link #size}; null if that is not known. */
     private @Nullable Placement placement;
@@ -179,14 +177,18 @@ public final class Membership {
         return latest;
     }
 
-    /** Sets the features of this node's store. */
-    public void onFeatures(Set<String> changed) {
-        features = Set.copyOf(changed);
+    /**
+     * Sets the features of this node's store.
+     *
+     * @param proposed those of them that shut no node out yet
+     */
+    public void onFeatures(Set<String> changed, Set<String> proposed) {
+        knowledge = new Hello.Knowledge(Features.KNOWN, Set.copyOf(changed), Set.copyOf(proposed));
     }
 
     /** Features that this node tells others of. */
     public Hello.Knowledge knowledge() {
-        return new Hello.Knowledge(Features.KNOWN, features);
+        return knowledge;
     }
 
     /**
@@ -199,7 +201,7 @@ public final class Membership {
         boolean hasMembers = false;
         for (Peer peer : peers.values()) {
             if (fits(peer.hello) && cluster.equals(peer.hello.clusterId())) {
-                ofMembers.addAll(peer.hello.knowledge().needed());
+                ofMembers.addAll(peer.hello.knowledge().agreed());
                 hasMembers = true;
             } else if (fits(peer.hello) && peer.isUp) {
                 ofNewStores.retainAll(peer.hello.knowledge().known());
@@ -210,38 +212,9 @@ public final class Membership {
         return needed;
     }
 
-    /**
-     * Reason why no store may have its first {@linkplain StreamId#isLong long id} now: a node is up
-     * that does not know them. Null if it may.
-     */
-    public Failure.@Nullable InvalidArgument refusalOfLongIds() {
-        return refusalOf(
-                Features.LONG_IDS,
-                "stream id must be at most %d bytes in length"
-                        .formatted(StreamId.MAX_SHORT_LENGTH_BYTES));
-    }
-
-    /**
-     * The same for the first erasure.
-     *
-     * @see Features#ERASURES
-     */
-    public Failure.@Nullable InvalidArgument refusalOfErasures() {
-        return refusalOf(Features.ERASURES, "nothing can be erased");
-    }
-
-    private Failure.@Nullable InvalidArgument refusalOf(String feature, String limit) {
-        for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
-            Hello hello = peer.getValue().hello;
-            if (peer.getValue().isUp
-                    && isMember(peer.getKey())
-                    && !hello.knowledge().known().contains(feature)) {
-                return new Failure.InvalidArgument(
-                        "%s until node %d, which has version %s, is upgraded"
-                                .formatted(limit, peer.getKey(), hello.version()));
-            }
-        }
-        return null;
+    /** Protocol that this node tells others of. */
+    public Protocol protocol() {
+        return Protocol.ownWith(knowledge.agreed());
     }
 
     /** Newest protocol that all nodes know which are up. Nothing newer may be sent. */
@@ -284,7 +257,7 @@ public final class Membership {
         if (unknownFeatures != null) {
             return unknownFeatures;
         }
-        Protocol protocol = Protocol.ownWith(features);
+        Protocol protocol = protocol();
         if (!hello.protocol().fits(protocol)) {
             return "version %s speaks %s and this node %s: upgrade by a version between them"
                     .formatted(hello.version(), hello.protocol(), protocol);
@@ -323,18 +296,18 @@ public final class Membership {
     }
 
     private boolean isUnderstood(Hello hello) {
-        return unknownFeatures(hello) == null && hello.protocol().fits(Protocol.ownWith(features));
+        return unknownFeatures(hello) == null && hello.protocol().fits(protocol());
     }
 
     /** Reason why its node or this one cannot work with the other's store; null if both can. */
     private @Nullable String unknownFeatures(Hello hello) {
-        Set<String> here = new TreeSet<>(hello.knowledge().needed());
+        Set<String> here = new TreeSet<>(hello.knowledge().agreed());
         here.removeAll(Features.KNOWN);
         if (!here.isEmpty()) {
             return "its store has features that this version does not know, %s: upgrade this node"
                     .formatted(String.join(", ", here));
         }
-        Set<String> there = new TreeSet<>(features);
+        Set<String> there = new TreeSet<>(knowledge.agreed());
         there.removeAll(hello.knowledge().known());
         return there.isEmpty()
                 ? null

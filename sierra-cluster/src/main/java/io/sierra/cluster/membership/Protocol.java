@@ -48,6 +48,9 @@ public record Protocol(int newest, int oldest) {
     /** First version in which a node can have the others show a partition up to an end. */
     static final int WITH_SHOW = 5;
 
+    /** First version in which nodes tell their addresses for TLS. */
+    static final int WITH_TLS_ADDRESS = 5;
+
     /** Protocol of this program. */
     public static final Protocol OWN = new Protocol(5, 1);
 

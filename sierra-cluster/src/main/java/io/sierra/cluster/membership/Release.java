@@ -16,6 +16,11 @@ public record Release(String version, int protocol) {
         return protocol >= capability.protocol();
     }
 
+    /** Whether its hellos have the address for TLS, if there is one. */
+    public boolean tellsTlsAddress() {
+        return protocol >= Protocol.WITH_TLS_ADDRESS;
+    }
+
     /** Refusal of a capability that a node with this release lacks. */
     public String refusalOf(Capability capability, int node) {
         return refusalOf(capability.title() + " cannot be used", node);

@@ -1,6 +1,5 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import java.util.ArrayList;
 import java.util.List;
@@ -157,14 +156,13 @@ final class AppendQueue {
      *     be another attempt
      */
     synchronized @Nullable ClientAppend onResult(
-            long seriesOfAttempt, long number, AppendResult result) {
+            long seriesOfAttempt, long number, Verdict verdict) {
         ClientAppend append = appends.get(number);
         Attempt last = append == null ? null : append.lastAttempt();
         if (append == null || last == null || last.series() != seriesOfAttempt) {
             return null; // too late, or for the second time
         }
         boolean isCurrent = seriesOfAttempt == series;
-        Verdict verdict = Verdict.of(result);
         if (append.isSettledBy(verdict)) {
             appends.remove(append);
             leads |= isCurrent && verdict == Verdict.JUDGED;

@@ -36,6 +36,7 @@ public final class AppendRouter implements AutoCloseable {
     private final Partitioning partitioning;
     private final int ownNode;
     private final LocalAppends localAppends;
+    private final AppendGate gate;
     private final Sender sender;
     private final Visibility visibility;
     private final long patienceNanos;
@@ -69,6 +70,7 @@ public final class AppendRouter implements AutoCloseable {
             int ownNode,
             Leaders leaders,
             LocalAppends localAppends,
+            AppendGate gate,
             Sender sender,
             Visibility visibility,
             Duration patience,
@@ -78,6 +80,7 @@ public final class AppendRouter implements AutoCloseable {
         this.partitioning = partitioning;
         this.ownNode = ownNode;
         this.localAppends = localAppends;
+        this.gate = gate;
         this.sender = sender;
         this.visibility = visibility;
         this.patienceNanos = patience.toNanos();
@@ -94,7 +97,7 @@ public final class AppendRouter implements AutoCloseable {
     private record AttemptSink(AppendRouter router, AppendSink clients) implements AppendSink {
         @Override
         public void completed(AppendRequest request, AppendResult result) {
-            router.onLocalResult((Attempt) request, result);
+            router.onLocalResult((Attempt) request, result, Verdict.of(result));
         }
 
         @Override
@@ -112,6 +115,10 @@ public final class AppendRouter implements AutoCloseable {
     public @Nullable Failure offer(AppendRequest request) {
         Command.Write command = stamps.stamp(request);
         int partitionId = partitioning.partitionOf(command.partitionKey());
+        Failure stop = gate.refusalOf(request, partitionId, ownNode);
+        if (stop != null && !(stop instanceof Failure.NoLeader)) {
+            return stop; // in the queue it would hold up the appends behind it
+        }
         AppendQueue queue = queues.get(partitionId);
         AppendSink attemptSink = new AttemptSink(this, request.sink());
         long deadlineNanos = nanoClock.getAsLong() + patienceNanos;
@@ -147,6 +154,14 @@ public final class AppendRouter implements AutoCloseable {
     }
 
     private void make(Attempt attempt) {
+        Failure stop = gate.refusalOf(attempt, attempt.partitionId(), attempt.node());
+        if (stop != null) {
+            // No leader has judged it: an earlier attempt may have stored it all the same.
+            Verdict verdict = stop instanceof Failure.NoLeader ? Verdict.NOT_LED : Verdict.REFUSED;
+            onLocalResult(attempt, new Refused(stop), verdict);
+            attempt.sink().flush();
+            return;
+        }
         Failure refusal = refusalOf(attempt);
         if (refusal != null) {
             attempt.sink().completed(attempt, new Refused(refusal));
@@ -163,9 +178,9 @@ public final class AppendRouter implements AutoCloseable {
         return sent ? null : new Failure.NoLeader(attempt.partitionId());
     }
 
-    private void onLocalResult(Attempt attempt, AppendResult result) {
+    private void onLocalResult(Attempt attempt, AppendResult result, Verdict verdict) {
         AppendQueue queue = queues.get(attempt.partitionId());
-        ClientAppend append = queue.onResult(attempt.series(), attempt.number(), result);
+        ClientAppend append = queue.onResult(attempt.series(), attempt.number(), verdict);
         if (append != null) {
             append.answer(result);
             makeAttempts(queue); // others may have waited for this one
@@ -200,14 +215,21 @@ public final class AppendRouter implements AutoCloseable {
     }
 
     private ForwardingNode newForwardingNode(int node) {
-        return new ForwardingNode(node, partitioning, localAppends, sender, visibility);
+        return new ForwardingNode(node, partitioning, this::offerForwarded, sender, visibility);
+    }
+
+    private @Nullable Failure offerForwarded(AppendRequest request) {
+        int partitionId = partitioning.partitionOf(request.partitionKey());
+        Failure stop = gate.refusalOf(request, partitionId, ownNode);
+        return stop == null ? localAppends.offer(request) : stop;
     }
 
     private void onAnswer(RouterMessage.Answer answer) {
         int partitionId = answer.partitionId();
         AppendResult result = answer.result();
         ClientAppend append =
-                queues.get(partitionId).onResult(answer.series(), answer.number(), result);
+                queues.get(partitionId)
+                        .onResult(answer.series(), answer.number(), Verdict.of(result));
         if (append == null) {
             return;
         }

@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -27,13 +28,26 @@ final class HelloTest {
                     new Hello.Room(100, 400, true),
                     "a:1",
                     "b:2",
+                    "c:3",
                     "1.2.3",
                     new Protocol(9, 4),
-                    new Hello.Knowledge(Set.of("old", "new"), Set.of("old")));
+                    new Hello.Knowledge(Set.of("old", "new"), Set.of("old", "new"), Set.of("new")));
 
     @Test
     void decode_readsWhatWasWritten() throws IOException {
         assertThat(Hello.decode(HELLO.encode())).isEqualTo(HELLO);
+    }
+
+    @Test
+    void decode_ofProtocol4_hasNoProposalAndNoAddressForTls() throws IOException {
+        byte[] bytes = HELLO.encode();
+        int laterBytes = 2 * Short.BYTES + "new".length() + "c:3".length();
+
+        Hello hello = Hello.decode(Arrays.copyOf(bytes, bytes.length - laterBytes));
+
+        assertThat(hello.room().isFull()).isTrue();
+        assertThat(hello.knowledge().agreed()).containsExactlyInAnyOrder("old", "new");
+        assertThat(hello.tlsAddress()).isEmpty();
     }
 
     /** A hello of version 1.0, which compares the two counts with its own. */

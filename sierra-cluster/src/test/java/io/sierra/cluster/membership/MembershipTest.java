@@ -77,6 +77,7 @@ final class MembershipTest {
                 room,
                 "",
                 "",
+                "",
                 "9.9",
                 protocol,
                 Hello.Knowledge.UNTOLD);
@@ -128,6 +129,7 @@ final class MembershipTest {
                 EMPTY,
                 "",
                 "",
+                "",
                 "9.9",
                 protocol,
                 knowledge);
@@ -143,25 +145,12 @@ final class MembershipTest {
 
         assertThat(membership.onHello(1, 2, with(CLUSTER, Hello.Knowledge.UNTOLD))).isNull();
         assertThat(membership.isMember(1)).isTrue();
-        membership.onFeatures(Set.of(REPLICAS, TAGS));
+        membership.onFeatures(Set.of(REPLICAS, TAGS), Set.of());
         assertThat(membership.isMember(1)).isFalse();
         assertThat(membership.onHello(1, 3, with(CLUSTER, Hello.Knowledge.UNTOLD)))
                 .isEqualTo(
                         "version 9.9 does not know features of this node's store, tags: upgrade"
                                 + " it");
-    }
-
-    @Test
-    void refusalOfLongIds_lastsUntilNoMemberIsThereThatLacksThem() {
-        Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.refusalOfLongIds()).isNull();
-        membership.onHello(1, 1, with(CLUSTER, Hello.Knowledge.UNTOLD));
-        assertThat(Objects.requireNonNull(membership.refusalOfLongIds()).problem())
-                .isEqualTo(
-                        "stream id must be at most 64 bytes in length until node 1, which has"
-                                + " version 9.9, is upgraded");
-        membership.onHello(1, 2, with(CLUSTER, membership.knowledge()));
-        assertThat(membership.refusalOfLongIds()).isNull();
     }
 
     /** An old node cannot read another's features, only which protocols it speaks. */
@@ -194,6 +183,7 @@ final class MembershipTest {
                 Resize.NONE,
                 0,
                 EMPTY,
+                "",
                 "",
                 "",
                 "9.9",

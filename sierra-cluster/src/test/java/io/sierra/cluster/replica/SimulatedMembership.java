@@ -77,6 +77,7 @@ final class SimulatedMembership {
                 new Hello.Room(0, 0, replicas.lackRoom()),
                 "address",
                 "client address",
+                "TLS address",
                 "version",
                 Protocol.OWN,
                 membership.knowledge());

@@ -96,6 +96,56 @@ final class AppendRouterTest {
     }
 
     @Test
+    void offer_gateHoldsItBack_goesOnLaterInOrder() {
+        leadAndServe(second);
+        node.stop = new Failure.NoLeader(PARTITION);
+        List<AppendRequest> requests = offer(2);
+        node.pass(TICK);
+        assertThat(node.sent).isEmpty();
+
+        node.stop = null;
+        node.pass(TICK);
+        for (AppendRequest request : requests) {
+            node.deliverTo(second);
+            AppendResult result = second.store(0);
+            second.deliverTo(node);
+            assertThat(client.answerTo(request)).isEqualTo(result);
+        }
+    }
+
+    @Test
+    void offer_gateOfEitherNodeRefuses_reachesNoLog() {
+        Failure refusal = new Failure.InvalidArgument("not until node 2 is upgraded");
+        leadAndServe(second);
+        second.stop = refusal;
+        AppendRequest forwarded = offer();
+        node.deliverTo(second);
+        second.deliverTo(node);
+        assertThat(client.answerTo(forwarded)).isEqualTo(new AppendResult.Refused(refusal));
+
+        node.stop = new Failure.NoLeader(PARTITION);
+        AppendRequest held = offer();
+        node.stop = refusal;
+        node.pass(TICK);
+        assertThat(client.answerTo(held)).isEqualTo(new AppendResult.Refused(refusal));
+        assertThat(node.router.offer(client.append(PARTITION))).isEqualTo(refusal);
+        assertThat(node.sent).isEmpty();
+        assertThat(second.accepted).isEmpty();
+    }
+
+    @Test
+    void offer_gateRefusesAfterAnAttemptWithoutAnswer_hasAnUnknownOutcome() {
+        leadAndServe(second);
+        AppendRequest request = offer();
+        node.stop = new Failure.InvalidArgument("not until node 2 is upgraded");
+        lead(third);
+        node.pass(TestNode.PATIENCE);
+
+        assertThat(client.answerTo(request))
+                .isEqualTo(new AppendResult.Refused(new Failure.OutcomeUnknown(PARTITION)));
+    }
+
+    @Test
     void offer_noLeaderYet_waitsForOne() {
         AppendRequest request = offer();
         node.pass(TICK);

@@ -47,6 +47,7 @@ final class RouterThreadsTest {
                                 log.execute(() -> judge(request));
                                 return null;
                             },
+                            (_, _, _) -> null,
                             this::send,
                             new AllVisible(),
                             Duration.ofSeconds(30),

@@ -40,6 +40,9 @@ final class TestNode {
     /** Refusal by its own log, or null. */
     @Nullable Failure refusal;
 
+    /** Answer of its gate, or null. */
+    @Nullable Failure stop;
+
     /** Messages that have left this node. */
     final Deque<Sent> sent = new ArrayDeque<>();
 
@@ -61,6 +64,7 @@ final class TestNode {
                         index,
                         partitionId -> leaders[partitionId],
                         this::accept,
+                        (_, _, _) -> stop,
                         this::send,
                         new TestVisibility(),
                         PATIENCE,

@@ -268,6 +268,7 @@ final class NodeLauncher implements ServerLauncher {
                                     + " cluster keys %1$s` and copy the file to all nodes")
                             .formatted(keys));
         }
+        Settings.Tls tls = settings.tls();
         return new ClusterOptions(
                 cluster.nodeIndex(),
                 cluster.nodeCount(),
@@ -278,6 +279,7 @@ final class NodeLauncher implements ServerLauncher {
                 keys,
                 cluster.moveBytesPerSecond(),
                 reachable(addressForOthers(settings), cluster).toString(),
+                tls == null ? "" : reachable(tls.address(), cluster).toString(),
                 ServerFacts.productVersion(),
                 Duration.ofMillis(cluster.appendTimeoutMillis()));
     }

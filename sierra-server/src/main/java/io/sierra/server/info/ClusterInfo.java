@@ -120,7 +120,9 @@ public final class ClusterInfo {
                 + ",clock_ahead_ms="
                 + (member.clockAheadMillis() == null ? "" : member.clockAheadMillis())
                 + ",lag="
-                + (member.lag() == null ? "" : member.lag());
+                + (member.lag() == null ? "" : member.lag())
+                + ",tls_address="
+                + member.tlsAddress();
     }
 
     private static String describe(Conflict conflict) {
@@ -204,6 +206,7 @@ public final class ClusterInfo {
                 fields.number("up_since_millis"),
                 fields.text("address"),
                 fields.text("client_address"),
+                fields.values.getOrDefault("tls_address", ""),
                 fields.text("version"),
                 fields.number("usable_bytes"),
                 fields.numberIfAny("total_bytes"),

@@ -272,6 +272,24 @@ final class NodeLauncherTest {
                         keys);
     }
 
+    @Test
+    void tlsAddressOfAllInterfaces_isToldWithTheHostOfTheCluster() throws Exception {
+        Settings settings =
+                settings(
+                        Map.of(
+                                "SIERRA_NODE_COUNT", "2",
+                                "SIERRA_NODE_INDEX", "1",
+                                "SIERRA_CLUSTER_INSECURE", "true",
+                                "SIERRA_NETWORK_CLIENT_ADDRESS", "0.0.0.0:9",
+                                "SIERRA_NETWORK_TLS_ADDRESS", "0.0.0.0:10",
+                                "SIERRA_TLS_CERTIFICATE", "server.p12",
+                                "SIERRA_NETWORK_CLUSTER_ADDRESS", "127.0.0.1:7001",
+                                "SIERRA_NETWORK_PEERS", "127.0.0.1:7000"));
+
+        assertThat(clusterOptions(settings).clientAddress()).isEqualTo("127.0.0.1:9");
+        assertThat(clusterOptions(settings).tlsAddress()).isEqualTo("127.0.0.1:10");
+    }
+
     private static ClusterOptions clusterOptions(Settings settings) {
         return NodeLauncher.clusterOptions(settings, Objects.requireNonNull(settings.cluster()));
     }

@@ -58,7 +58,7 @@ final class ClusterInfoTest {
                                 + "address=127.0.0.1:17090,client_address=127.0.0.1:9090,"
                                 + "version=1.2.3,usable_bytes=120500000000,"
                                 + "total_bytes=500000000000,node_count=3,replication_factor=3,"
-                                + "protocol=2,clock_ahead_ms=0,lag=0")
+                                + "protocol=2,clock_ahead_ms=0,lag=0,tls_address=")
                 .contains(
                         "cluster_partition_1:leader=1,term=7,confirmed_index=99,last_index=100,"
                                 + "voters=0+1+2,wanted=0+1+2,leader_changes=1",

@@ -28,6 +28,9 @@ public final class SomeCluster {
     /** Addresses for clients, by node. */
     public List<String> clientAddresses = List.of("", "", "");
 
+    /** Addresses for clients by TLS, by node. */
+    public List<String> tlsAddresses = List.of("", "", "");
+
     /** Last entry in the log of each partition of the node that is asked. */
     public long lastIndex = 100;
 
@@ -88,6 +91,7 @@ public final class SomeCluster {
                         START_MILLIS,
                         "127.0.0.1:1709" + index,
                         clientAddresses.get(index),
+                        tlsAddresses.get(index),
                         "1.2.3",
                         120_500_000_000L,
                         500_000_000_000L,

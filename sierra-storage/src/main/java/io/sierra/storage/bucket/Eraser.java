@@ -168,16 +168,23 @@ final class Eraser implements AutoCloseable {
      */
     void begin(Collection<PartitionLog> logs, BucketReader reader, int openSegment)
             throws IOException {
-        if (!files.features().has(Features.ERASURES)) {
-            return;
+        boolean hasErased = files.features().has(Features.ERASURES);
+        if (hasErased) {
+            deleteLeftOver();
+        } else if (!isReplicated()) {
+            return; // only a replica of an older release stores an order as any other event
         }
-        deleteLeftOver();
         for (PartitionLog log : logs) {
             try {
                 MappedPages.read(() -> readOrders(log.partitionId(), reader, openSegment));
             } catch (CorruptSegmentException | PartitionFailedException e) {
-                log.fail("an order to erase events cannot be read: " + e.getMessage());
+                if (hasErased) {
+                    log.fail("an order to erase events cannot be read: " + e.getMessage());
+                }
             }
+        }
+        if (!confirmed.isEmpty()) {
+            var _ = files.features().allow(Features.ERASURES, /* isNew= */ false);
         }
     }
 

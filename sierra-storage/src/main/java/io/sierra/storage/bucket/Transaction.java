@@ -23,7 +23,6 @@ final class Transaction {
     private final long frameLengthBytes;
     private final List<StreamCheck> checks;
     private int checked;
-    private @Nullable String neededFeature;
     final StreamKey[] streams;
     final long[] streamVersions;
     final EventId[] ids;
@@ -45,12 +44,6 @@ final class Transaction {
         this.timestampsNanos = new long[events.size()];
         for (int i = 0; i < streams.length; i++) {
             streams[i] = StreamKey.of(events.get(i).streamId(), partitionId);
-            if (events.get(i).streamId().isLong()) {
-                neededFeature = Features.LONG_IDS;
-            }
-        }
-        if (isErasure()) {
-            neededFeature = Features.ERASURES;
         }
     }
 
@@ -73,7 +66,7 @@ final class Transaction {
 
     /** Feature that {@link FeatureGate} has to allow; null if there is none. */
     @Nullable String neededFeature() {
-        return neededFeature;
+        return Features.neededBy(partitionId, partitionKey, events);
     }
 
     private boolean isErasure() {

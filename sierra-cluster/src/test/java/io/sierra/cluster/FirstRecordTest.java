@@ -1,0 +1,72 @@
+package io.sierra.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The first record that older releases cannot read, in a cluster of three nodes. */
+final class FirstRecordTest {
+    private static final int NODES = 3;
+
+    @TempDir Path directory;
+
+    private static AppendResult appendLongId(TestCluster cluster, int node) throws Exception {
+        return TestCluster.append(
+                cluster.node(node), "客户".repeat(20), new ExpectedVersion.Any(), null);
+    }
+
+    private static Set<String> featuresOf(TestCluster cluster, int node) throws IOException {
+        return EventStore.meta(cluster.options(node).directory()).orElseThrow().features();
+    }
+
+    private static void awaitLast(TestCluster cluster, boolean isUp) throws InterruptedException {
+        TestCluster.await(
+                "node 0 knows whether node 2 is up",
+                () -> {
+                    ClusterStatus status = Objects.requireNonNull(cluster.node(0).clusterStatus());
+                    return status.nodes().getLast().isUp() == isUp
+                            && status.partitions().stream()
+                                    .allMatch(p -> p.voters().size() == NODES);
+                });
+    }
+
+    @Test
+    void firstRecord_needsEveryNode_andLaterOnesAMajority() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            cluster.startAll();
+            awaitLast(cluster, true);
+            cluster.stop(2);
+            awaitLast(cluster, false);
+            assertThat(appendLongId(cluster, 0))
+                    .isEqualTo(
+                            new AppendResult.Refused(
+                                    new Failure.InvalidArgument(
+                                            "stream id must be at most 64 bytes in length until"
+                                                + " node 2, which is down, has confirmed that it"
+                                                + " can read that")));
+            assertThat(featuresOf(cluster, 0)).doesNotContain(Features.LONG_IDS);
+
+            cluster.start(2);
+            awaitLast(cluster, true);
+            assertThat(appendLongId(cluster, 0)).isInstanceOf(AppendResult.Appended.class);
+            for (int node = 0; node < NODES; node++) {
+                assertThat(featuresOf(cluster, node)).contains(Features.LONG_IDS);
+            }
+
+            cluster.stop(2);
+            cluster.stop(0);
+            cluster.start(0);
+            assertThat(appendLongId(cluster, 0)).isInstanceOf(AppendResult.Appended.class);
+        }
+    }
+}
