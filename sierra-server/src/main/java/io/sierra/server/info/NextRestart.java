@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,9 @@ public record NextRestart(Answer answer, String reason) {
         /** Wait for a node that lags: it may catch up in a moment. */
         LAGS("wait"),
         /** Waiting does not help: partitions take no appends without one of their nodes. */
-        INTERRUPTS("interrupts");
+        INTERRUPTS("interrupts"),
+        /** Waiting does not help either: a node cannot be asked in the protocol of the command. */
+        UNKNOWN("unknown");
 
         private final String word;
 
@@ -66,9 +69,13 @@ public record NextRestart(Answer answer, String reason) {
      * @param before first reports: a node that has all entries confirmed then keeps up
      * @param now current reports, perhaps the same; it begins with the node that was asked first
      * @param unwritable nodes whose disks take no entries
+     * @param contacts where the nodes were asked
      */
     public static NextRestart of(
-            List<ClusterStatus> before, List<ClusterStatus> now, Set<Integer> unwritable) {
+            List<ClusterStatus> before,
+            List<ClusterStatus> now,
+            Set<Integer> unwritable,
+            Function<ClusterStatus.Member, Contact> contacts) {
         ClusterStatus asked = now.getFirst();
         NextRestart never = withoutAsking(asked);
         if (never != null) {
@@ -87,10 +94,13 @@ public record NextRestart(Answer answer, String reason) {
                     return new NextRestart(Answer.WAIT, obstacle);
                 }
             } else if (up.contains(node)) {
-                return new NextRestart(
-                        Answer.WAIT,
-                        "node %d does not answer at %s"
-                                .formatted(node, asked.nodes().get(node).clientAddress()));
+                Contact contact = contacts.apply(asked.nodes().get(node));
+                return contact.obstacle().isEmpty()
+                        ? new NextRestart(
+                                Answer.WAIT,
+                                "node %d does not answer at %s".formatted(node, contact.address()))
+                        : new NextRestart(
+                                Answer.UNKNOWN, "node %d: %s".formatted(node, contact.obstacle()));
             }
             if (unwritable.contains(node)) {
                 return new NextRestart(

@@ -26,7 +26,7 @@ final class NextRestartTest {
     }
 
     private static String next(List<ClusterStatus> before, List<ClusterStatus> now) {
-        return NextRestart.of(before, now, Set.of()).toString();
+        return NextRestart.of(before, now, Set.of(), Contact::plain).toString();
     }
 
     private String next() {
@@ -62,7 +62,7 @@ final class NextRestartTest {
     @Test
     void of_nodeThatIsDownOrCannotWrite_waitsForIt() {
         List<ClusterStatus> all = answers(100, 100, 100);
-        assertThat(NextRestart.of(all, all, Set.of(2)))
+        assertThat(NextRestart.of(all, all, Set.of(2), Contact::plain))
                 .hasToString("restart: wait, the disk of node 2 takes no entries");
         assertThat(next(all, all.subList(0, 2)))
                 .startsWith("restart: wait, node 2 does not answer at ");

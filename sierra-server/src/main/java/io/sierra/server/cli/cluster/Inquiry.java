@@ -6,6 +6,7 @@ import io.sierra.server.cli.transfer.RemoteServer;
 import io.sierra.server.cli.transfer.ServerInfo;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.info.ClusterInfo;
+import io.sierra.server.info.Contact;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +28,9 @@ final class Inquiry {
     private final RemoteServer server;
     private final Set<Integer> unwritable = new HashSet<>();
 
+    /** Whether the first server gives its TLS address as that for clients; others do so, too. */
+    private boolean areClientAddressesTls;
+
     /** Creates an inquiry that asks this server first. */
     Inquiry(RemoteServer server) {
         this.server = server;
@@ -34,7 +38,22 @@ final class Inquiry {
 
     /** Status from the first server; empty if it is alone. */
     Optional<ClusterStatus> ask() throws IOException {
-        return ask(server, PATIENCE);
+        Optional<ClusterStatus> status = ask(server, PATIENCE);
+        if (status.isPresent()) {
+            Member asked = status.get().nodes().get(status.get().nodeIndex());
+            areClientAddressesTls =
+                    asked.release().tellsTlsAddress()
+                            ? asked.clientAddress().equals(asked.tlsAddress())
+                            : asked.clientAddress().endsWith(":" + server.address().port());
+        }
+        return status;
+    }
+
+    /** Where a node is asked: by TLS if the first server is, and never otherwise then. */
+    Contact contactOf(Member member) {
+        return server.tls() == null
+                ? Contact.plain(member)
+                : Contact.byTls(member, areClientAddressesTls);
     }
 
     /** Status from any node: the first one may be restarting. */
@@ -78,8 +97,12 @@ final class Inquiry {
     }
 
     private Optional<RemoteServer> serverOf(Member member) {
+        Contact contact = contactOf(member);
+        if (!contact.obstacle().isEmpty()) {
+            return Optional.empty();
+        }
         try {
-            return Optional.of(server.at(HostAndPort.parse(member.clientAddress())));
+            return Optional.of(server.at(HostAndPort.parse(contact.address())));
         } catch (IllegalArgumentException _) {
             return Optional.empty(); // the node was never seen
         }

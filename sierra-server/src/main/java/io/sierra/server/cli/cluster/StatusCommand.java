@@ -39,10 +39,13 @@ import picocli.CommandLine.Option;
             "  sierradb cluster status --address 10.0.0.1:9443 --tls --cacert ca.crt",
             "Exit codes: 0 every partition has a leader, and with --watch is where it should be,",
             "1 one has none or the server does not answer, 2 wrong usage.",
-            "With --wait: 0 the next node may be restarted, 1 it may not."
+            "With --wait: 0 the next node may be restarted, 1 it may not or the time is up,",
+            "3 a node cannot be asked: it tells no address for TLS, or takes nothing else."
         })
 final class StatusCommand extends RemoteCommand {
     private static final long PAUSE_MILLIS = 1_000;
+    private static final int USUAL_WAIT_SECONDS = 600;
+    private static final int EXIT_UNKNOWN = 3;
 
     /** Number of looks at a lag, which nodes update once a second. */
     private static final int LOOKS = 5;
@@ -63,10 +66,10 @@ final class StatusCommand extends RemoteCommand {
             names = "--wait",
             arity = "0..1",
             paramLabel = "SECONDS",
-            fallbackValue = "" + Integer.MAX_VALUE,
+            fallbackValue = "" + USUAL_WAIT_SECONDS,
             description =
-                    "Waits until the next node may be restarted, and no longer than this if it is"
-                            + " given. 0 looks once.")
+                    "Waits until the next node may be restarted, and no longer than this;"
+                            + " ${FALLBACK-VALUE} if no number is given. 0 looks once.")
     private @Nullable Integer waitSeconds;
 
     @Override
@@ -82,7 +85,7 @@ final class StatusCommand extends RemoteCommand {
             if (waitSeconds < 0) {
                 throw wrongUsage("--wait must be 0 seconds or more, not " + waitSeconds);
             }
-            return await(inquiry, TimeUnit.SECONDS.toNanos(waitSeconds)) ? 0 : 1;
+            return await(inquiry, TimeUnit.SECONDS.toNanos(waitSeconds));
         }
         Optional<ClusterStatus> answer = ask(inquiry);
         if (answer.isEmpty()) {
@@ -107,7 +110,8 @@ final class StatusCommand extends RemoteCommand {
 
     private void print(Inquiry inquiry, List<ClusterStatus> answers) throws InterruptedException {
         SpareNodes spare = SpareNodes.of(answers.getFirst(), server());
-        new StatusReport(answers.getFirst(), answers, spare, System.currentTimeMillis())
+        long nowMillis = System.currentTimeMillis();
+        new StatusReport(answers.getFirst(), answers, spare, inquiry::contactOf, nowMillis)
                 .print(out());
         out().flush();
         out().printf("%n%s%n", nextRestart(inquiry, answers));
@@ -136,8 +140,8 @@ final class StatusCommand extends RemoteCommand {
         return answers.stream().allMatch(answer -> new ClusterHealth(answer).isSettled());
     }
 
-    /** Whether the next node may be restarted within this time; prints each new obstacle. */
-    private boolean await(Inquiry inquiry, long nanos) throws InterruptedException {
+    /** Waits for the next restart and returns the exit code; prints each new obstacle. */
+    private int await(Inquiry inquiry, long nanos) throws InterruptedException {
         long start = System.nanoTime();
         String said = "";
         while (true) {
@@ -149,14 +153,17 @@ final class StatusCommand extends RemoteCommand {
             }
             switch (next.answer()) {
                 case READY -> {
-                    return true;
+                    return 0;
                 }
                 case INTERRUPTS -> {
-                    return false;
+                    return 1;
+                }
+                case UNKNOWN -> {
+                    return EXIT_UNKNOWN;
                 }
                 case WAIT, LAGS -> {
                     if (System.nanoTime() - start >= nanos) {
-                        return false;
+                        return 1;
                     }
                 }
             }
@@ -181,13 +188,14 @@ final class StatusCommand extends RemoteCommand {
     /** Looks again if a node lags, since it may be about to catch up. */
     private static NextRestart nextRestart(Inquiry inquiry, List<ClusterStatus> answers)
             throws InterruptedException {
-        NextRestart next = NextRestart.of(answers, answers, inquiry.unwritable());
+        NextRestart next =
+                NextRestart.of(answers, answers, inquiry.unwritable(), inquiry::contactOf);
         for (int look = 0; look < LOOKS && next.answer() == NextRestart.Answer.LAGS; look++) {
             Thread.sleep(LOOK_MILLIS);
             Optional<ClusterStatus> status = inquiry.askAny(answers.getFirst());
             if (status.isPresent()) {
                 List<ClusterStatus> now = inquiry.withOthers(status.get());
-                next = NextRestart.of(answers, now, inquiry.unwritable());
+                next = NextRestart.of(answers, now, inquiry.unwritable(), inquiry::contactOf);
             }
         }
         return next;

@@ -5,6 +5,7 @@ import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.membership.Release;
 import io.sierra.server.info.ClusterHealth;
+import io.sierra.server.info.Contact;
 import io.sierra.server.info.Lag;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -31,17 +32,20 @@ final class StatusReport {
     private final Copying copying;
     private final Collection<ClusterStatus> answers;
     private final SpareNodes spare;
+    private final Function<Member, Contact> contacts;
     private final long nowMillis;
 
     /**
      * Creates a report for a moment.
      *
      * @param answers of all nodes that answered, this status among them
+     * @param contacts where the nodes were asked
      */
     StatusReport(
             ClusterStatus status,
             Collection<ClusterStatus> answers,
             SpareNodes spare,
+            Function<Member, Contact> contacts,
             long nowMillis) {
         this.status = status;
         this.health = new ClusterHealth(status);
@@ -49,6 +53,7 @@ final class StatusReport {
         this.copying = Copying.of(health.toMove(), answers);
         this.answers = answers;
         this.spare = spare;
+        this.contacts = contacts;
         this.nowMillis = nowMillis;
     }
 
@@ -165,6 +170,7 @@ final class StatusReport {
     private void print(Member member, PrintWriter out) {
         Instant since =
                 Instant.ofEpochMilli(member.upSinceMillis()).truncatedTo(ChronoUnit.SECONDS);
+        Contact contact = contacts.apply(member);
         Long missing = lag.get(member.index());
         out.printf(
                 ROW,
@@ -172,7 +178,10 @@ final class StatusReport {
                 member.isUp() ? "up" : "down",
                 member.isUp() ? since : "-",
                 known(member.address()),
-                known(member.clientAddress()),
+                known(
+                        contact.address().isEmpty() && member.isUp()
+                                ? contact.obstacle()
+                                : contact.address()),
                 known(member.version()),
                 member.isUp() ? "%.1f".formatted(member.usableBytes() / 1e9) : "-",
                 health.ledBy(member.index()).size(),
