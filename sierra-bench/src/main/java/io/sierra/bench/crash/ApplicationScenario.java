@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class ApplicationScenario implements AutoCloseable {
     private static final int INSTANCES = 2;
-    private static final int MAX_PAUSE_MILLIS = 3_000;
-    private static final int MAX_LOCK_SECONDS = 12;
+    private static final int MIN_PAUSE_MILLIS = 500;
+private static final int MAX_PAUSE_MILLIS = 5_000;
+    private static final int LOCK_SECONDS = 15;
 
     /** Time for the read model to catch up: several of the client's limits of 30 seconds. */
     private static final int PATIENCE_SECONDS = 240;
@@ -89,8 +90,9 @@ final class ApplicationScenario implements AutoCloseable {
 
     private void tell(List<Step> steps) throws IOException, InterruptedException {
         for (int i = 0; i < INSTANCES; i++) {
-            instances.add(start(/* release= */ 1));
-        }
+            instances.add(start(/* release= */ 1)); }
+ pause();
+ awaitHandled(export());
         for (Step step : steps) {
             pause();
             take(step);
@@ -104,7 +106,8 @@ final class ApplicationScenario implements AutoCloseable {
         while (instances.stream().anyMatch(one -> one.release() == 1)) {
             take(Step.ROLL_FORTH);
         }
-        Files.createFile(endOfOrders());
+        pause();
+ Files.createFile(endOfOrders());
         Map<String, JsonNode> events = Map.of();
         for (Map<String, JsonNode> more = export(); more.size() != events.size(); more = export()) {
             events = more; // appends were under way
@@ -133,7 +136,7 @@ final class ApplicationScenario implements AutoCloseable {
                 cluster.start();
             }
             case KILL_DATABASE -> database.crash();
-            case LOCK_TABLE -> model.lock(1 + random.nextInt(MAX_LOCK_SECONDS));
+            case LOCK_TABLE -> model.lock(LOCK_SECONDS);
             case SILENCE_DATABASE -> toDatabase.silence();
             case SILENCE_NODES -> toNodes.forEach(Forwarder::silence);
         }
@@ -148,7 +151,7 @@ final class ApplicationScenario implements AutoCloseable {
         }
     }
 
-    private Instance start(int release) throws IOException {
+    private Instance start(int release) throws IOException, InterruptedException {
         List<String> arguments = new ArrayList<>();
         arguments.add(Integer.toString(release));
         arguments.add(
@@ -157,7 +160,10 @@ final class ApplicationScenario implements AutoCloseable {
         arguments.add(endOfOrders().toString());
         toNodes.forEach(node -> arguments.add("127.0.0.1:" + node.port()));
         run.count("instances", 1);
-        return new Instance(new Consumer(ShopMain.class, directory, arguments), release);
+        Instance instance = new Instance(new Consumer(ShopMain.class, directory, arguments), release);
+Path sign = ShopMain.signOfStart(endOfOrders(), instance.process().pid());
+Violation.unlessWithin(PATIENCE_SECONDS, () -> Files.exists(sign), () -> "an instance has not started");
+return instance;
     }
 
     private Path endOfOrders() {
@@ -195,7 +201,7 @@ final class ApplicationScenario implements AutoCloseable {
     }
 
     private void pause() throws InterruptedException {
-        TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
+        TimeUnit.MILLISECONDS.sleep(random.nextInt(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS));
     }
 
     @Override

@@ -45,7 +45,9 @@ final class Consumer implements AutoCloseable {
         process = start();
     }
 
-    /** Sends SIGSTOP. */
+    long pid() { return process.pid(); }
+
+/** Sends SIGSTOP. */
     void freeze() throws IOException, InterruptedException {
         requireAlive();
         Shell.run("/bin/sh", "-c", "kill -STOP " + process.pid());

@@ -13,6 +13,7 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.UnavailableException;
 import io.sierra.protocol.version.ExpectedVersion;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -136,8 +137,7 @@ final class ShopMain {
      * Takes the release, 1 or 2; the address of the database; a file that ends the orders when it
      * is there; and the addresses of the nodes.
      */
-    public static void main(String[] arguments) throws InterruptedException {
-        String[] nodes = List.of(arguments).subList(3, arguments.length).toArray(String[]::new);
+    public static void main(String[] arguments) throws IOException, InterruptedException { String[] nodes = List.of(arguments).subList(3, arguments.length).toArray(String[]::new);
         try (HikariDataSource database = new HikariDataSource();
                 SierraClient client = SierraClient.builder().nodes(nodes).lazy().connect()) {
             database.setJdbcUrl(arguments[1]);
@@ -149,9 +149,9 @@ final class ShopMain {
     }
 
     private static <E> void run(
-            Release<E> release, SierraClient client, HikariDataSource database, Path end)
-            throws InterruptedException {
+            Release<E> release, SierraClient client, HikariDataSource database, Path end) throws IOException, InterruptedException {
         TypedEvents<E> events = client.store(release.types());
+ Files.createFile(signOfStart(end, ProcessHandle.current().pid()));
         Thread.ofPlatform()
                 .daemon()
                 .uncaughtExceptionHandler((_, failure) -> {
@@ -169,7 +169,10 @@ final class ShopMain {
                 .join();
     }
 
-    private static <E> void takeOrders(Release<E> release, TypedEvents<E> events, Path end) {
+    /** A file that is there when a process begins to take orders. */
+static Path signOfStart(Path end, long process) { return end.resolveSibling("started-" + process); }
+
+private static <E> void takeOrders(Release<E> release, TypedEvents<E> events, Path end) {
         while (!Files.exists(end)) {
             String stream = release.streams().get(below(release.streams().size())) + below(STREAMS);
             try {

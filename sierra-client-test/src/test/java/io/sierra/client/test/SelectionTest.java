@@ -237,7 +237,7 @@ class SelectionTest {
                             isRegistered.await();
                         });
         isHandling.await();
-        stop(start(newRelease.share(999, 1000)));
+        start(newRelease.share(999, 1000)); // without a partition
         isRegistered.countDown();
         await(() -> old.state().reason().contains("knows event 1 of stream a"));
         stop(old);
