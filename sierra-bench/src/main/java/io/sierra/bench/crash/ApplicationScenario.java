@@ -22,6 +22,7 @@ final class ApplicationScenario implements AutoCloseable {
     private static final int MIN_PAUSE_MILLIS = 500;
 private static final int MAX_PAUSE_MILLIS = 5_000;
     private static final int LOCK_SECONDS = 15;
+private static final int FREEZE_ATTEMPTS = 30;
 
     /** Time for the read model to catch up: several of the client's limits of 30 seconds. */
     private static final int PATIENCE_SECONDS = 240;
@@ -126,7 +127,7 @@ private static final int MAX_PAUSE_MILLIS = 5_000;
             case KILL_INSTANCE -> instances.get(any).process().restart();
             case LOSE_MACHINE -> {
                 Instance gone = instances.get(any);
-                gone.process().freeze();
+                freeze(gone.process());
                 lost.add(gone.process());
                 instances.set(any, start(gone.release()));
             }
@@ -142,7 +143,17 @@ private static final int MAX_PAUSE_MILLIS = 5_000;
         }
     }
 
-    /** Replaces an instance, if possible one of the other release. Both run for a moment. */
+    /** Stops an instance, within a transaction unless it stands by. */
+private void freeze(Consumer instance) throws IOException, InterruptedException {
+  instance.signal("STOP");
+  for (int left = FREEZE_ATTEMPTS; left > 0 && !model.isWrittenBy(instance.pid()); left--) {
+     instance.signal("CONT");
+     TimeUnit.MILLISECONDS.sleep(random.nextInt(MIN_PAUSE_MILLIS));
+     instance.signal("STOP");
+  }
+}
+
+/** Replaces an instance, if possible one of the other release. Both run for a moment. */
     private void roll(int any, int release) throws IOException, InterruptedException {
         int index = instances.get(any).release() == release ? (any + 1) % INSTANCES : any;
         try (Consumer before = instances.set(index, start(release)).process()) {

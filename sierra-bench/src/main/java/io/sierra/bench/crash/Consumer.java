@@ -47,10 +47,9 @@ final class Consumer implements AutoCloseable {
 
     long pid() { return process.pid(); }
 
-/** Sends SIGSTOP. */
-    void freeze() throws IOException, InterruptedException {
+/** Sends a signal, such as STOP. */ void signal(String name) throws IOException, InterruptedException {
         requireAlive();
-        Shell.run("/bin/sh", "-c", "kill -STOP " + process.pid());
+        Shell.run("/bin/sh", "-c", "kill -" + name + " " + process.pid());
     }
 
     void requireAlive() throws IOException {

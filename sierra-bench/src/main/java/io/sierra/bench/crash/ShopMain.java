@@ -23,6 +23,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -44,6 +47,9 @@ final class ShopMain {
     private static final int MAX_HEAD_START_MILLIS = 2_000;
 
     private static final int BATCHES_PER_ERROR = 50;
+
+/** Events that have had their error: a second one would park them. */
+private static final Set<UUID> FAILED = ConcurrentHashMap.newKeySet();
 
     private ShopMain() {}
 
@@ -142,7 +148,8 @@ final class ShopMain {
                 SierraClient client = SierraClient.builder().nodes(nodes).lazy().connect()) {
             database.setJdbcUrl(arguments[1]);
             database.setMaximumPoolSize(3);
-            database.setConnectionInitSql("SET statement_timeout = '1s'");
+ database.addDataSourceProperty("ApplicationName", "shop-" + ProcessHandle.current().pid());
+            database.setConnectionInitSql("SET statement_timeout = '300ms'");
             Release<?> release = arguments[0].equals("1") ? first() : second();
             run(release, client, database, Path.of(arguments[2]));
         }
@@ -164,7 +171,7 @@ final class ShopMain {
                 .streamsWithPrefix(release.streams().getFirst())
                 .shareBy(database)
                 .missedEvents(MissedEvents.HANDLE)
-                .retry(5, Duration.ofMillis(20))
+                .retry(1, Duration.ofMillis(20))
                 .intoSql(database, (transaction, batch) -> project(release, transaction, batch))
                 .join();
     }
@@ -214,7 +221,7 @@ private static <E> void takeOrders(Release<E> release, TypedEvents<E> events, Pa
             }
         }
         TimeUnit.MILLISECONDS.sleep(10); // so that faults often come within a transaction
-        if (below(BATCHES_PER_ERROR) == 0) {
+        if (below(BATCHES_PER_ERROR) == 0 && FAILED.add(batch.getFirst().id())) {
             try (Statement statement = transaction.createStatement()) {
                 statement.execute("SELECT 1 / 0");
             } catch (SQLException _) {
