@@ -5,8 +5,6 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.agent.AppendRequest;
-import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.agent.BucketAgent;
 import io.sierra.storage.agent.BucketAgents;
 import io.sierra.storage.bucket.Bucket;
@@ -15,7 +13,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class EmbeddedWriters {
     /** Pause before another try if there is no room in a mailbox or on the heap. */
-    private static final long NO_ROOM_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+    static final long NO_ROOM_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedWriters.class);
 
@@ -64,56 +61,22 @@ final class EmbeddedWriters {
         this.clock = clock;
     }
 
-    /** An append with its answer, which completes on the thread that writes if it is awaited. */
-    private static final class Append extends AppendRequest {
-        final CompletableFuture<AppendResult> answer = new CompletableFuture<>();
-        final boolean isAwaited;
-
-        Append(PartitionKey partitionKey, List<NewEvent> events, boolean isAwaited) {
-            super(partitionKey, events, /* checks= */ List.of(), Answers.INSTANCE);
-            this.isAwaited = isAwaited;
-        }
-    }
-
-    private enum Answers implements AppendSink {
-        INSTANCE;
-
-        @Override
-        public void completed(AppendRequest request, AppendResult result) {
-            Append append = (Append) request;
-            if (append.isAwaited) {
-                append.answer.complete(result);
-                return;
-            }
-            while (!isPassedOn(append.answer, result)) {
-                LockSupport.parkNanos(NO_ROOM_NANOS);
-            }
-        }
-
-        /** Completes an answer in the common pool; false if there is no memory for that now. */
-        private static boolean isPassedOn(
-                CompletableFuture<AppendResult> answer, AppendResult result) {
-            try {
-                answer.completeAsync(() -> result);
-                return true;
-            } catch (OutOfMemoryError | RejectedExecutionException _) {
-                return false;
-            }
-        }
-
-        @Override
-        public void flush() {}
-    }
-
     AppendResult append(PartitionKey partitionKey, List<NewEvent> events) {
-        return loneCaller.join(offer(new Append(partitionKey, events, /* isAwaited= */ true)));
+        EmbeddedAppend.Awaited append = new EmbeddedAppend.Awaited(partitionKey, events);
+        Failure refusal = offer(append);
+        return refusal == null ? loneCaller.join(append) : new AppendResult.Refused(refusal);
     }
 
     CompletableFuture<AppendResult> appendAsync(PartitionKey partitionKey, List<NewEvent> events) {
-        return offer(new Append(partitionKey, events, /* isAwaited= */ false));
+        EmbeddedAppend.Async append = new EmbeddedAppend.Async(partitionKey, events);
+        Failure refusal = offer(append);
+        return refusal == null
+                ? append.future
+                : CompletableFuture.completedFuture(new AppendResult.Refused(refusal));
     }
 
-    private CompletableFuture<AppendResult> offer(Append append) {
+    /** Hands an append over as soon as there is room; null if it was accepted. */
+    private @Nullable Failure offer(EmbeddedAppend append) {
         BucketAgents started = agents();
         Failure refusal = started == null ? new Failure.ShuttingDown() : started.offer(append);
         boolean isInterrupted = false;
@@ -125,13 +88,11 @@ final class EmbeddedWriters {
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }
-        if (refusal != null) {
-            append.answer.complete(new AppendResult.Refused(refusal));
-        } else if (started != null) {
+        if (refusal == null && started != null) {
             int partitionId = partitioning.partitionOf(append.partitionKey());
             background.goOn(started.of(partitioning.bucketOf(partitionId)));
         }
-        return append.answer;
+        return refusal;
     }
 
     /**

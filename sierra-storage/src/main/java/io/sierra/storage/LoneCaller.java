@@ -1,6 +1,6 @@
 package io.sierra.storage;
 
-import java.util.concurrent.CompletableFuture;
+import io.sierra.protocol.reply.AppendResult;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -17,17 +17,17 @@ final class LoneCaller {
     private volatile boolean wasQuick;
 
     /** Returns the answer when it is there. An interrupt does not end the wait, and stays. */
-    <T> T join(CompletableFuture<T> answer) {
+    AppendResult join(EmbeddedAppend.Awaited append) {
         long threadId = Thread.currentThread().threadId();
         if (threadId != lastThreadId) {
             lastThreadId = threadId;
-            return answer.join();
+            return append.join();
         }
         long start = System.nanoTime();
-        while (wasQuick && !answer.isDone() && System.nanoTime() - start < AWAKE_NANOS) {
+        while (wasQuick && !append.isAnswered() && System.nanoTime() - start < AWAKE_NANOS) {
             Thread.yield(); // the thread that writes may need this very processor
         }
-        T result = answer.join();
+        AppendResult result = append.join();
         wasQuick = System.nanoTime() - start < AWAKE_NANOS;
         return result;
     }

@@ -29,7 +29,9 @@ public final class AnsweredSinks {
 
     /** Wakes the sinks that have got results since the last call. */
     public void flush() {
-        sinks.forEach(AppendSink::flush);
+        for (int i = 0; i < sinks.size(); i++) { // a lambda would need memory at its first use
+            sinks.get(i).flush();
+        }
         sinks.clear();
         lastSink = null;
     }
