@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 final class ApplicationScenario implements AutoCloseable {
     private static final int INSTANCES = 2;
     private static final int MIN_PAUSE_MILLIS = 500;
-private static final int MAX_PAUSE_MILLIS = 5_000;
+    private static final int MAX_PAUSE_MILLIS = 5_000;
     private static final int LOCK_SECONDS = 15;
-private static final int FREEZE_ATTEMPTS = 30;
+    private static final int FREEZE_ATTEMPTS = 30;
 
     /** Time for the read model to catch up: several of the client's limits of 30 seconds. */
     private static final int PATIENCE_SECONDS = 240;
@@ -91,9 +91,10 @@ private static final int FREEZE_ATTEMPTS = 30;
 
     private void tell(List<Step> steps) throws IOException, InterruptedException {
         for (int i = 0; i < INSTANCES; i++) {
-            instances.add(start(/* release= */ 1)); }
- pause();
- awaitHandled(export());
+            instances.add(start(/* release= */ 1));
+        }
+        pause();
+        awaitHandled(export());
         for (Step step : steps) {
             pause();
             take(step);
@@ -108,7 +109,7 @@ private static final int FREEZE_ATTEMPTS = 30;
             take(Step.ROLL_FORTH);
         }
         pause();
- Files.createFile(endOfOrders());
+        Files.createFile(endOfOrders());
         Map<String, JsonNode> events = Map.of();
         for (Map<String, JsonNode> more = export(); more.size() != events.size(); more = export()) {
             events = more; // appends were under way
@@ -144,16 +145,16 @@ private static final int FREEZE_ATTEMPTS = 30;
     }
 
     /** Stops an instance, within a transaction unless it stands by. */
-private void freeze(Consumer instance) throws IOException, InterruptedException {
-  instance.signal("STOP");
-  for (int left = FREEZE_ATTEMPTS; left > 0 && !model.isWrittenBy(instance.pid()); left--) {
-     instance.signal("CONT");
-     TimeUnit.MILLISECONDS.sleep(random.nextInt(MIN_PAUSE_MILLIS));
-     instance.signal("STOP");
-  }
-}
+    private void freeze(Consumer instance) throws IOException, InterruptedException {
+        instance.signal("STOP");
+        for (int left = FREEZE_ATTEMPTS; left > 0 && !model.isWrittenBy(instance.pid()); left--) {
+            instance.signal("CONT");
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(MIN_PAUSE_MILLIS));
+            instance.signal("STOP");
+        }
+    }
 
-/** Replaces an instance, if possible one of the other release. Both run for a moment. */
+    /** Replaces an instance, if possible one of the other release. Both run for a moment. */
     private void roll(int any, int release) throws IOException, InterruptedException {
         int index = instances.get(any).release() == release ? (any + 1) % INSTANCES : any;
         try (Consumer before = instances.set(index, start(release)).process()) {
@@ -171,10 +172,12 @@ private void freeze(Consumer instance) throws IOException, InterruptedException 
         arguments.add(endOfOrders().toString());
         toNodes.forEach(node -> arguments.add("127.0.0.1:" + node.port()));
         run.count("instances", 1);
-        Instance instance = new Instance(new Consumer(ShopMain.class, directory, arguments), release);
-Path sign = ShopMain.signOfStart(endOfOrders(), instance.process().pid());
-Violation.unlessWithin(PATIENCE_SECONDS, () -> Files.exists(sign), () -> "an instance has not started");
-return instance;
+        Instance instance =
+                new Instance(new Consumer(ShopMain.class, directory, arguments), release);
+        Path sign = ShopMain.signOfStart(endOfOrders(), instance.process().pid());
+        Violation.unlessWithin(
+                PATIENCE_SECONDS, () -> Files.exists(sign), () -> "an instance has not started");
+        return instance;
     }
 
     private Path endOfOrders() {

@@ -45,9 +45,12 @@ final class Consumer implements AutoCloseable {
         process = start();
     }
 
-    long pid() { return process.pid(); }
+    long pid() {
+        return process.pid();
+    }
 
-/** Sends a signal, such as STOP. */ void signal(String name) throws IOException, InterruptedException {
+    /** Sends a signal, such as STOP. */
+    void signal(String name) throws IOException, InterruptedException {
         requireAlive();
         Shell.run("/bin/sh", "-c", "kill -" + name + " " + process.pid());
     }

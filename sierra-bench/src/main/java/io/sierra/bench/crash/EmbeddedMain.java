@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -234,7 +235,7 @@ final class EmbeddedMain {
 
     private void openInSecondClassLoader() throws Exception {
         List<URL> classPath = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             classPath.add(Path.of(entry).toUri().toURL());
         }
         try (URLClassLoader loader =
@@ -268,7 +269,8 @@ final class EmbeddedMain {
     private void fillHeap() {
         opened.mayFail = true;
         wasExhausted = true;
-        byte[] free = new byte[random.nextInt(MAX_FREE_BYTES)];
+        AtomicReference<byte @Nullable []> free =
+                new AtomicReference<>(new byte[random.nextInt(MAX_FREE_BYTES)]);
         for (int length = 100_000; length > 0; length /= 10) {
             try {
                 while (true) {
@@ -280,7 +282,7 @@ final class EmbeddedMain {
                 // Shorter ones may fit.
             }
         }
-        free = null;
+        free.set(null);
         LockSupport.parkNanos(random.nextInt(MAX_FULL_MILLIS) * 1_000_000L);
         hog = null;
     }
@@ -299,6 +301,7 @@ final class EmbeddedMain {
      *
      * @return number of calls from the end
      */
+    @SuppressWarnings("InfiniteRecursion") // until the stack ends
     private static int requestFromEnd(EmbeddedClient client) {
         int calls;
         try {

@@ -112,9 +112,10 @@ final class EmbeddedScenario {
 
     /** A trouble that the program's threads can be expected to survive. */
     private Trouble anyTrouble(boolean virtual) {
+        List<Trouble> all = List.of(Trouble.values());
         Trouble trouble;
         do {
-            trouble = Trouble.values()[random.nextInt(Trouble.values().length)];
+            trouble = all.get(random.nextInt(all.size()));
         } while (virtual && trouble == Trouble.FULL_HEAP); // the JDK loses some of them then
         run.count(trouble.name(), 1);
         return trouble;
@@ -170,7 +171,7 @@ final class EmbeddedScenario {
                                     "%s comes after sequence %d and %d events of its stream",
                                     place,
                                     next[0] - 2,
-                                    versions.get(place.stream()) - 1);
+                                    versions.getOrDefault(place.stream(), 0L) - 1);
                             events.put(EmbeddedClient.idOf(event), place);
                             return true;
                         });

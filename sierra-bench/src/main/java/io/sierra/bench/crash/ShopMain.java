@@ -43,13 +43,10 @@ final class ShopMain {
     private static final int STREAMS = 100;
     private static final int MAX_REST_MILLIS = 100;
 
-    /** Longest time in which an instance takes orders before it starts its processor. */
-    private static final int MAX_HEAD_START_MILLIS = 2_000;
+    /** Least time in which an instance takes orders before it starts its processor. */
+private static final int HEAD_START_MILLIS = 3_000;
 
-    private static final int BATCHES_PER_ERROR = 50;
-
-/** Events that have had their error: a second one would park them. */
-private static final Set<UUID> FAILED = ConcurrentHashMap.newKeySet();
+    private static final int EVENTS_PER_ERROR = 50;
 
     private ShopMain() {}
 
@@ -143,12 +140,14 @@ private static final Set<UUID> FAILED = ConcurrentHashMap.newKeySet();
      * Takes the release, 1 or 2; the address of the database; a file that ends the orders when it
      * is there; and the addresses of the nodes.
      */
-    public static void main(String[] arguments) throws IOException, InterruptedException { String[] nodes = List.of(arguments).subList(3, arguments.length).toArray(String[]::new);
+    public static void main(String[] arguments) throws IOException, InterruptedException {
+        String[] nodes = List.of(arguments).subList(3, arguments.length).toArray(String[]::new);
         try (HikariDataSource database = new HikariDataSource();
                 SierraClient client = SierraClient.builder().nodes(nodes).lazy().connect()) {
             database.setJdbcUrl(arguments[1]);
             database.setMaximumPoolSize(3);
- database.addDataSourceProperty("ApplicationName", "shop-" + ProcessHandle.current().pid());
+            database.addDataSourceProperty(
+                    "ApplicationName", "shop-" + ProcessHandle.current().pid());
             database.setConnectionInitSql("SET statement_timeout = '300ms'");
             Release<?> release = arguments[0].equals("1") ? first() : second();
             run(release, client, database, Path.of(arguments[2]));
@@ -156,9 +155,10 @@ private static final Set<UUID> FAILED = ConcurrentHashMap.newKeySet();
     }
 
     private static <E> void run(
-            Release<E> release, SierraClient client, HikariDataSource database, Path end) throws IOException, InterruptedException {
+            Release<E> release, SierraClient client, HikariDataSource database, Path end)
+            throws IOException, InterruptedException {
         TypedEvents<E> events = client.store(release.types());
- Files.createFile(signOfStart(end, ProcessHandle.current().pid()));
+        Files.createFile(signOfStart(end, ProcessHandle.current().pid()));
         Thread.ofPlatform()
                 .daemon()
                 .uncaughtExceptionHandler((_, failure) -> {
@@ -166,7 +166,7 @@ private static final Set<UUID> FAILED = ConcurrentHashMap.newKeySet();
                     Runtime.getRuntime().halt(1);
                 })
                 .start(() -> takeOrders(release, events, end));
-        TimeUnit.MILLISECONDS.sleep(below(MAX_HEAD_START_MILLIS));
+        TimeUnit.MILLISECONDS.sleep(HEAD_START_MILLIS + below(HEAD_START_MILLIS));
         events.processor("balances", 1)
                 .streamsWithPrefix(release.streams().getFirst())
                 .shareBy(database)
@@ -177,9 +177,11 @@ private static final Set<UUID> FAILED = ConcurrentHashMap.newKeySet();
     }
 
     /** A file that is there when a process begins to take orders. */
-static Path signOfStart(Path end, long process) { return end.resolveSibling("started-" + process); }
+    static Path signOfStart(Path end, long process) {
+        return end.resolveSibling("started-" + process);
+    }
 
-private static <E> void takeOrders(Release<E> release, TypedEvents<E> events, Path end) {
+    private static <E> void takeOrders(Release<E> release, TypedEvents<E> events, Path end) {
         while (!Files.exists(end)) {
             String stream = release.streams().get(below(release.streams().size())) + below(STREAMS);
             try {
@@ -221,7 +223,8 @@ private static <E> void takeOrders(Release<E> release, TypedEvents<E> events, Pa
             }
         }
         TimeUnit.MILLISECONDS.sleep(10); // so that faults often come within a transaction
-        if (below(BATCHES_PER_ERROR) == 0 && FAILED.add(batch.getFirst().id())) {
+        // Each time again, like a duplicate key; never alone, or the event would be parked.
+ if (batch.size() > 1 && batch.stream().anyMatch(one -> one.id().hashCode() % EVENTS_PER_ERROR == 0)) {
             try (Statement statement = transaction.createStatement()) {
                 statement.execute("SELECT 1 / 0");
             } catch (SQLException _) {

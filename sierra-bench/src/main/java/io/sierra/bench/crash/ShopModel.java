@@ -35,11 +35,14 @@ final class ShopModel {
     }
 
     /** Whether an instance has written to the read model and not committed yet. */
-boolean isWrittenBy(long process) throws IOException {
- return !database.query("SELECT 1 FROM pg_stat_activity JOIN pg_locks USING (pid) WHERE application_name = 'shop-%d' AND state = 'idle in transaction' AND relation = 'balances'::regclass".formatted(process)).isEmpty();
-}
+    boolean isWrittenBy(long process) throws IOException {
+        return !database.query(
+                        "SELECT 1 FROM pg_stat_activity JOIN pg_locks USING (pid) WHERE application_name = 'shop-%d' AND state = 'idle in transaction' AND relation = 'balances'::regclass"
+                                .formatted(process))
+                .isEmpty();
+    }
 
-/** Reads the events of an export, by their ids. */
+    /** Reads the events of an export, by their ids. */
     static Map<String, JsonNode> read(Path export) throws IOException {
         Map<String, JsonNode> events = new HashMap<>();
         for (String line : Files.readAllLines(export)) {
