@@ -5,6 +5,7 @@ public enum Capability {
     CUTS(Protocol.WITH_CUTS, "backups of one instant"),
     RESIZE(Protocol.WITH_RESIZE, "`cluster resize`"),
     LONG_IDS(Protocol.WITH_FEATURES, "stream ids of more than 64 bytes"),
+    SEARCH(Protocol.WITH_SEARCH, "CONTAINS"),
     CHECKS(Protocol.WITH_CHECKS, "ECHECK"),
     ERASURES(Protocol.WITH_CHECKS, "EERASE"),
     ERASE_STATUS(Protocol.WITH_CHECKS, "EERASED"),

@@ -16,6 +16,7 @@ import java.util.Set;
  *       4 appends may have conditions on other streams; events can be erased
  *       5 nodes propose a feature before they use it, and tell their addresses for TLS
  *         replies to erasures and to changes of users wait for all nodes
+ *         nodes search for a text on behalf of others
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
@@ -38,6 +39,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version in which nodes know that stores have features. */
     static final int WITH_FEATURES = 3;
+
+    /** First version in which nodes search for a text on behalf of others. */
+    static final int WITH_SEARCH = 5;
 
     /** First version in which appends have conditions on other streams. */
     public static final int WITH_CHECKS = 4;

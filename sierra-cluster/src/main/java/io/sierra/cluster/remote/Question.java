@@ -29,6 +29,14 @@ sealed interface Question {
     int SHOW = 15;
 
     /**
+     * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text. They have their own
+     * because an older release would take a further field for the count.
+     */
+    int SEARCH_STREAM = 11;
+
+    int SEARCH_PARTITION = 12;
+
+    /**
      * Partitions that are read. The node that is asked has to know each of them up to its end here,
      * or says that it does not.
      */
@@ -68,6 +76,11 @@ sealed interface Question {
     record StreamEvents(Part part, StreamId streamId, PartitionKey key, ScanRange range, long count)
             implements Question {
         @Override
+        public @Nullable Capability needs() {
+            return range.selection().hasText() ? Capability.SEARCH : null;
+        }
+
+        @Override
         public List<Part> parts() {
             return List.of(part);
         }
@@ -75,6 +88,11 @@ sealed interface Question {
 
     /** Events of a partition, in the order of a range of sequences. */
     record PartitionEvents(Part part, ScanRange range, long count) implements Question {
+        @Override
+        public @Nullable Capability needs() {
+            return range.selection().hasText() ? Capability.SEARCH : null;
+        }
+
         @Override
         public List<Part> parts() {
             return List.of(part);
@@ -140,13 +158,20 @@ sealed interface Question {
                 out.number(scan.first).number(scan.last).number(scan.count);
             }
             case StreamEvents asked -> {
-                write(out.code(STREAM_EVENTS), asked.part);
+                write(
+                        out.code(asked.range.selection().hasText() ? SEARCH_STREAM : STREAM_EVENTS),
+                        asked.part);
                 out.streamId(asked.streamId).partitionKey(asked.key);
                 write(out, asked.range);
                 out.number(asked.count);
             }
             case PartitionEvents asked -> {
-                write(out.code(PARTITION_EVENTS), asked.part);
+                write(
+                        out.code(
+                                asked.range.selection().hasText()
+                                        ? SEARCH_PARTITION
+                                        : PARTITION_EVENTS),
+                        asked.part);
                 write(out, asked.range);
                 out.number(asked.count);
             }
@@ -181,6 +206,9 @@ sealed interface Question {
         out.number(selection.fromMillis()).number(selection.toMillis());
         out.number(selection.names().size());
         selection.names().forEach(out::bytes);
+        if (selection.hasText()) {
+            out.text(selection.text());
+        }
     }
 
     private static void write(MessageWriter out, List<Part> parts) {
@@ -206,10 +234,15 @@ sealed interface Question {
                             in.number());
             case SCAN_PARTITION ->
                     new ScanPartition(part(in), in.number(), in.number(), in.number());
-            case STREAM_EVENTS ->
+            case STREAM_EVENTS, SEARCH_STREAM ->
                     new StreamEvents(
-                            part(in), in.streamId(), in.partitionKey(), range(in), in.number());
-            case PARTITION_EVENTS -> new PartitionEvents(part(in), range(in), in.number());
+                            part(in),
+                            in.streamId(),
+                            in.partitionKey(),
+                            range(in, code),
+                            in.number());
+            case PARTITION_EVENTS, SEARCH_PARTITION ->
+                    new PartitionEvents(part(in), range(in, code), in.number());
             case LAST_VERSION -> new LastVersion(part(in), in.streamId(), in.partitionKey());
             case FIND_EVENT -> {
                 EventId id = in.eventId();
@@ -242,12 +275,12 @@ sealed interface Question {
         return new Part(in.smallNumber(), in.number());
     }
 
-    private static ScanRange range(MessageReader in) {
+    private static ScanRange range(MessageReader in, int code) {
         return new ScanRange(
-                in.number(), in.number(), /* isBackwards= */ in.code() != 0, selection(in));
+                in.number(), in.number(), /* isBackwards= */ in.code() != 0, selection(in, code));
     }
 
-    private static EventSelection selection(MessageReader in) {
+    private static EventSelection selection(MessageReader in, int code) {
         long fromMillis = in.number();
         long toMillis = in.number();
         int count = in.count();
@@ -255,7 +288,8 @@ sealed interface Question {
         for (int i = 0; i < count; i++) {
             names.add(in.bytes());
         }
-        return new EventSelection(fromMillis, toMillis, names);
+        boolean hasText = code == SEARCH_STREAM || code == SEARCH_PARTITION;
+        return new EventSelection(fromMillis, toMillis, names, hasText ? in.text() : "");
     }
 
     private static List<Part> parts(MessageReader in) {

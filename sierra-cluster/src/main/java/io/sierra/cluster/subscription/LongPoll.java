@@ -1,9 +1,12 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.remote.OlderReleaseException;
+import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.PartitionUnreachableException;
+import io.sierra.storage.read.TextSearch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -49,6 +52,7 @@ public final class LongPoll {
     LongPoll(
             List<? extends Source> sources,
             EventFilter filter,
+            PollSearch search,
             long count,
             boolean mayWait,
             boolean tellsNext,
@@ -60,7 +64,7 @@ public final class LongPoll {
         for (Source source : sources) {
             watchedSources.add(new WatchedSource(watchedSources.size(), source));
         }
-        this.worker = new Worker(executor, filter, count, tellsNext, listener);
+        this.worker = new Worker(executor, filter, search, count, tellsNext, listener);
     }
 
     /** Begins to read. Called once. */
@@ -127,6 +131,13 @@ public final class LongPoll {
     private final class Worker extends SerialTask {
         private final EventReader reader = owner.reader();
         private final EventFilter filter;
+
+        /** Events that the reader is asked for. */
+        private final EventSelection selection;
+
+        /** Search in those that the filter lets through, if the reader must not do it. */
+        private final @Nullable TextSearch searchAfterFilter;
+
         private final long count;
         private final boolean tellsNext;
         private final PollListener listener;
@@ -162,11 +173,15 @@ public final class LongPoll {
         Worker(
                 Executor executor,
                 EventFilter filter,
+                PollSearch search,
                 long count,
                 boolean tellsNext,
                 PollListener listener) {
             super(executor);
             this.filter = filter;
+            boolean isAfterFilter = search.isAfterFilter() && !search.text().isEmpty();
+            this.selection = EventSelection.ALL.containing(isAfterFilter ? "" : search.text());
+            this.searchAfterFilter = isAfterFilter ? new TextSearch(search.text()) : null;
             this.count = count;
             this.tellsNext = tellsNext;
             this.listener = listener;
@@ -181,6 +196,8 @@ public final class LongPoll {
                 look();
             } catch (PartitionUnreachableException e) {
                 end(new Failure.PartitionUnreachable(e.partitionId()));
+            } catch (OlderReleaseException e) {
+                end(new Failure.InvalidArgument(String.valueOf(e.getMessage())));
             } catch (IOException | RuntimeException | Error e) {
                 LOG.warn("a poll has failed", e);
                 end(new Failure.ReadFailed(String.valueOf(e.getMessage())));
@@ -213,7 +230,10 @@ public final class LongPoll {
             leftOut = 0;
             boolean hasBegun = watched.source.begin(reader);
             assert hasBegun : "a poll looks for no time";
-            boolean hasMore = watched.source.read(reader, this::onEvent);
+            boolean hasMore =
+                    selection.isEverything()
+                            ? watched.source.read(reader, this::onEvent)
+                            : watched.source.readSelected(reader, selection, this::onEvent);
             boolean isFinished = !hasMore || full || taken == count;
             if (!isFinished) {
                 unfinished.add(watched);
@@ -224,9 +244,10 @@ public final class LongPoll {
         private boolean onEvent(EventView event) {
             WatchedSource watched = Objects.requireNonNull(current);
             if (!filter.matches(event)) {
-                watched.source.advancePast(event);
-                leftOut++;
-                return leftOut < SLICE_EVENTS;
+                return leaveOut(watched, event, 1);
+            }
+            if (searchAfterFilter != null && !searchAfterFilter.isIn(event)) {
+                return leaveOut(watched, event, TextSearch.costOf(event));
             }
             if (!listener.onEvent(watched.index, event)) {
                 full = true;
@@ -236,6 +257,12 @@ public final class LongPoll {
             found = true;
             taken++;
             return taken < count;
+        }
+
+        private boolean leaveOut(WatchedSource watched, EventView event, int cost) {
+            watched.source.advancePast(event);
+            leftOut += cost;
+            return leftOut < SLICE_EVENTS;
         }
 
         /** Decides after a round: ends, rests, or begins another one and returns true. */

@@ -61,6 +61,22 @@ final class PartitionSource extends Source {
     }
 
     @Override
+    long scan(EventReader reader, ScanRange range, long watermark, EventVisitor visitor)
+            throws IOException {
+        return reader.scanPartition(partitionId(), range, Long.MAX_VALUE, watermark, visitor);
+    }
+
+    @Override
+    long end(EventReader reader, long watermark) {
+        return watermark;
+    }
+
+    @Override
+    void advanceTo(long position) {
+        next = position;
+    }
+
+    @Override
     void advancePast(EventView event) {
         next = event.partitionSequence() + 1;
     }

@@ -1,9 +1,11 @@
 package io.sierra.cluster.subscription;
 
 import io.sierra.protocol.command.Command.Start;
+import io.sierra.protocol.event.EventSelection;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 
 /**
@@ -39,6 +41,42 @@ abstract sealed class Source permits PartitionSource, StreamSource {
      * @return whether there are more
      */
     abstract boolean read(EventReader reader, EventVisitor visitor) throws IOException;
+
+    /**
+     * As {@link #read}, for one page of the events of a selection. Unless the visitor has enough,
+     * the position moves past all that was looked at.
+     */
+    final boolean readSelected(EventReader reader, EventSelection selection, EventVisitor visitor)
+            throws IOException {
+        long watermark = reader.watermark(partitionId);
+        ScanRange rest =
+                new ScanRange(position(), Long.MAX_VALUE, /* isBackwards= */ false, selection);
+        boolean[] hasEnough = {false};
+        long next =
+                scan(
+                        reader,
+                        rest,
+                        watermark,
+                        event -> {
+                            hasEnough[0] = !visitor.onEvent(event);
+                            return !hasEnough[0];
+                        });
+        if (hasEnough[0]) {
+            return true;
+        }
+        boolean hasMore = next != ScanRange.NO_MORE;
+        advanceTo(Math.max(position(), hasMore ? next : end(reader, watermark)));
+        return hasMore;
+    }
+
+    /** Visits a range; returns where it goes on, or {@link ScanRange#NO_MORE}. */
+    abstract long scan(EventReader reader, ScanRange range, long watermark, EventVisitor visitor)
+            throws IOException;
+
+    /** Position after the last event below a watermark. */
+    abstract long end(EventReader reader, long watermark) throws IOException;
+
+    abstract void advanceTo(long position);
 
     /** Whether this event of the partition, which is confirmed, is the one to be read next. */
     abstract boolean isNext(EventView event);

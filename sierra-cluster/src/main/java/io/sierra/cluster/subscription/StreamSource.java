@@ -9,6 +9,7 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +89,22 @@ final class StreamSource extends Source {
     }
 
     @Override
+    long scan(EventReader reader, ScanRange range, long watermark, EventVisitor visitor)
+            throws IOException {
+        return reader.scanStream(streamId, partitionKey, range, Long.MAX_VALUE, watermark, visitor);
+    }
+
+    @Override
+    long end(EventReader reader, long watermark) throws IOException {
+        return reader.streamVersion(streamId, partitionKey, watermark) + 1;
+    }
+
+    @Override
+    void advanceTo(long position) {
+        next = position;
+    }
+
+    @Override
     void advancePast(EventView event) {
         next = event.streamVersion() + 1;
     }
@@ -110,8 +127,7 @@ final class StreamSource extends Source {
     @Override
     Progress.Position progress(EventReader reader) throws IOException {
         long position = next; // before the end, which may move on meanwhile
-        long watermark = reader.watermark(partitionId());
-        long end = reader.streamVersion(streamId, partitionKey, watermark) + 1;
+        long end = end(reader, reader.watermark(partitionId()));
         return new Progress.Position(partitionId(), streamId, position, end);
     }
 

@@ -220,11 +220,22 @@ public final class Subscriptions implements AutoCloseable {
      */
     public LongPoll open(
             Poll command, EventFilter filter, boolean tellsNext, PollListener listener) {
+        return open(command, filter, PollSearch.NONE, tellsNext, listener);
+    }
+
+    /** The same for events that contain a text. */
+    public LongPoll open(
+            Poll command,
+            EventFilter filter,
+            PollSearch search,
+            boolean tellsNext,
+            PollListener listener) {
         List<? extends Source> read = sourcesOf(command);
         LongPoll poll =
                 new LongPoll(
                         read,
                         filter,
+                        search,
                         command.count(),
                         command.blockMillis() != Poll.NO_WAIT,
                         tellsNext,

@@ -33,6 +33,7 @@ final class QuestionTest {
 
     private static Stream<Question> questions() {
         List<Question.Part> parts = List.of(PART, new Question.Part(70, 0));
+        ScanRange search = new ScanRange(1, 9, true, new EventSelection(3, 4).containing("客户"));
         return Stream.of(
                 new Question.ScanStream(PART, STREAM, STREAM.defaultPartitionKey(), 3, 4, 5),
                 new Question.ScanPartition(PART, 0, Long.MAX_VALUE, Long.MAX_VALUE),
@@ -40,6 +41,8 @@ final class QuestionTest {
                         PART, STREAM, STREAM.defaultPartitionKey(), new ScanRange(1, 9, true), 5),
                 new Question.PartitionEvents(
                         PART, new ScanRange(0, Long.MAX_VALUE, false, new EventSelection(3, 4)), 0),
+                new Question.StreamEvents(PART, STREAM, STREAM.defaultPartitionKey(), search, 5),
+                new Question.PartitionEvents(PART, search, 5),
                 new Question.LastVersion(PART, STREAM, STREAM.defaultPartitionKey()),
                 new Question.FindEvent(parts, new EventId(-1, 2)),
                 new Question.FindStream(parts, STREAM),

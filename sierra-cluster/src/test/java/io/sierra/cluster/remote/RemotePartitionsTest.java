@@ -220,6 +220,21 @@ final class RemotePartitionsTest {
     }
 
     @Test
+    void search_atNodesOfAnOlderRelease_isRefusedWithoutAQuestion() throws IOException {
+        Release older = new Release("0.0.7", Protocol.WITH_CHECKS);
+        nodes.getFirst().releases().onHello(1, older);
+        nodes.getFirst().releases().onHello(2, older);
+        ScanRange all = new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ false);
+        ScanRange search = all.selecting(EventSelection.ALL.containing("x"));
+
+        assertThatThrownBy(() -> reader().scanPartition(partitionId, search, 1, EVENTS, _ -> true))
+                .isInstanceOf(OlderReleaseException.class)
+                .hasMessageMatching("CONTAINS cannot be used until node [12], which has .*");
+        assertThat(questions).hasValue(0);
+        assertThat(reader().scanPartition(partitionId, all, 1, EVENTS, _ -> true)).isEqualTo(1);
+    }
+
+    @Test
     void scanStream_someOfIt_tellsWhetherThereIsMore() throws IOException {
         List<Long> versions = new ArrayList<>();
         assertThat(scanStream(10, 5, versions)).isTrue();

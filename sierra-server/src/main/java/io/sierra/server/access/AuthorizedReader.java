@@ -2,6 +2,7 @@ package io.sierra.server.access;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -133,6 +134,15 @@ public final class AuthorizedReader implements EventReader {
             throws IOException {
         if (count == 0) {
             return reader.scanPartition(partitionId, range, count, watermark, visitor);
+        }
+        EventSelection selection = range.selection();
+        if (selection.hasText()) {
+            return reader.scanPartition(
+                    partitionId,
+                    range.selecting(selection.containing("")),
+                    Long.MAX_VALUE,
+                    watermark,
+                    new AuthorizedSearch(user, selection.text(), count, visitor));
         }
         Scan scan = new Scan(count, visitor);
         long next =

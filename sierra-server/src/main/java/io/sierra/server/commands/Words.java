@@ -31,6 +31,9 @@ public final class Words {
     /** Most names that a client may look for at once. */
     private static final long MAX_NAMES = 1000;
 
+    /** Longest text that a client may look for. */
+    private static final int MAX_SEARCHED_LENGTH_BYTES = 1024;
+
     /** Longest text of a time. */
     private static final int MAX_TIME_LENGTH_BYTES = 64;
 
@@ -220,6 +223,18 @@ public final class Words {
             names.add(takeEventName());
         }
         return names;
+    }
+
+    /** The mandatory text after {@code CONTAINS}. */
+    public String takeSearchedText() {
+        String text = takeText("text in UTF-8 after CONTAINS");
+        int lengthBytes = request.bytes(position - 1).length;
+        if (lengthBytes < 1 || lengthBytes > MAX_SEARCHED_LENGTH_BYTES) {
+            throw because(
+                    "text after CONTAINS must be 1 to %d bytes in length, but got %d"
+                            .formatted(MAX_SEARCHED_LENGTH_BYTES, lengthBytes));
+        }
+        return text;
     }
 
     /** An optional UUID. */

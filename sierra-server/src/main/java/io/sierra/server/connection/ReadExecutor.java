@@ -2,6 +2,7 @@ package io.sierra.server.connection;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.OlderReleaseException;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.AuthorizedReader;
 import io.sierra.server.access.User;
@@ -125,6 +126,7 @@ final class ReadExecutor {
     private static void log(PendingRead read, Throwable failure) {
         switch (failure) {
             case PartitionLoadingException _, ListIncompleteException _ -> {}
+            case OlderReleaseException _ -> {} // a refusal, not a failure
             case OutOfMemoryError _ -> {} // outside of the heap; the client is told
             case IOException broken ->
                     LOG.warn("{} failed: {}", read.command().name(), broken.toString());

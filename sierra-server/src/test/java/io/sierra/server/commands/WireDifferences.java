@@ -252,7 +252,7 @@ final class WireDifferences {
                 vector,
                 "INVALIDARG unexpected "
                         + found
-                        + "COUNT, REV, FROMTIME, TOTIME, NAMES, PREVIEW or end of input");
+                        + "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW or end of input");
     }
 
     private static void badTime(String vector, String given) {

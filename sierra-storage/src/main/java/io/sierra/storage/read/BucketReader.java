@@ -25,9 +25,6 @@ import org.slf4j.LoggerFactory;
 public final class BucketReader {
     private static final Logger LOG = LoggerFactory.getLogger(BucketReader.class);
 
-    /** Most events that are looked at for a page if not all of them are wanted. */
-    private static final int MAX_LOOKED_AT = 10_000;
-
     private final DataFiles files;
     private final BucketIndex index;
     private final Erasures erasures;
@@ -253,13 +250,13 @@ public final class BucketReader {
     /** Returns where there is more, or {@link ScanRange#NO_MORE}. */
     private static long visit(EventWalk walk, long count, EventVisitor visitor) throws IOException {
         long left = count;
-        long unseen = walk.isSelective() ? MAX_LOOKED_AT : Long.MAX_VALUE;
+        long unseen = walk.isSelective() ? ScanRange.MAX_LOOKED_AT : Long.MAX_VALUE;
         while (walk.isInRange()) {
-            if (unseen == 0 || (left == 0 && !walk.looksAhead())) {
+            if (unseen <= 0 || (left == 0 && !walk.looksAhead())) {
                 return walk.number();
             }
-            unseen--;
             if (walk.look()) {
+                unseen -= walk.cost();
                 if (left == 0) {
                     return walk.number();
                 }
@@ -267,6 +264,8 @@ public final class BucketReader {
                     left = visitor.onEvent(walk.cursor) ? left - 1 : 0;
                 }
                 walk.advance();
+            } else {
+                unseen--;
             }
         }
         return ScanRange.NO_MORE;

@@ -138,6 +138,11 @@ abstract class EventWalk {
         return selector.matches(cursor);
     }
 
+    /** See {@link Selector#costOf}; of the event that the cursor stands at. */
+    final int cost() {
+        return selector.costOf(cursor);
+    }
+
     /** Whether existing events may be passed over. */
     final boolean isSelective() {
         return !selector.isEverything();

@@ -15,6 +15,9 @@ public record ScanRange(long first, long last, boolean isBackwards, EventSelecti
     /** Result of a scan if the range has no more events. */
     public static final long NO_MORE = -1;
 
+    /** Most events that are looked at for a page if not all of them are wanted. */
+    public static final int MAX_LOOKED_AT = 10_000;
+
     /** All events with these numbers. */
     public ScanRange(long first, long last, boolean isBackwards) {
         this(first, last, isBackwards, EventSelection.ALL);
@@ -29,6 +32,11 @@ public record ScanRange(long first, long last, boolean isBackwards, EventSelecti
         return isBackwards
                 ? new ScanRange(first, next, isBackwards, selection)
                 : new ScanRange(next, last, isBackwards, selection);
+    }
+
+    /** The same range with another selection. */
+    public ScanRange selecting(EventSelection newSelection) {
+        return new ScanRange(first, last, isBackwards, newSelection);
     }
 
     /** The same range without numbers above this one. */

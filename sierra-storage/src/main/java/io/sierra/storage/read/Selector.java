@@ -15,6 +15,7 @@ final class Selector {
     private final long lastNanos;
 
     private final @Nullable EventNames names;
+    private final @Nullable TextSearch search;
 
     static Selector of(EventSelection selection) {
         return selection.isEverything() ? EVERYTHING : new Selector(selection);
@@ -28,6 +29,7 @@ final class Selector {
                         ? Long.MAX_VALUE
                         : TimeUnit.MILLISECONDS.toNanos(selection.toMillis()) - 1;
         names = selection.names().isEmpty() ? null : new EventNames(selection.names());
+        search = selection.hasText() ? new TextSearch(selection.text()) : null;
     }
 
     boolean isEverything() {
@@ -38,7 +40,13 @@ final class Selector {
         return isEverything
                 || (fromNanos <= event.timestampNanos()
                         && event.timestampNanos() <= lastNanos
-                        && (names == null || names.contain(event)));
+                        && (names == null || names.contain(event))
+                        && (search == null || search.isIn(event)));
+    }
+
+    /** For how many of {@link ScanRange#MAX_LOOKED_AT} an event counts. */
+    int costOf(EventView event) {
+        return search == null ? 1 : TextSearch.costOf(event);
     }
 
     /** Whether a segment may have such events; true if its times are not known. */

@@ -12,7 +12,7 @@ final class ScanWords {
     private static final long DEFAULT_COUNT = 100;
     private static final long NOT_GIVEN = -1;
     private static final String OPTIONS =
-            "COUNT, REV, FROMTIME, TOTIME, NAMES, PREVIEW or end of input";
+            "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW or end of input";
 
     /** The end of a range that {@code -} stands for. */
     private static final long OLDEST = -2;
@@ -28,6 +28,7 @@ final class ScanWords {
     private long fromMillis = NOT_GIVEN;
     private long toMillis = NOT_GIVEN;
     private List<byte[]> names = List.of();
+    private String text = "";
     private @Nullable PartitionKey partitionKey;
     private long count = NOT_GIVEN;
     private int previewBytes = Scan.WHOLE;
@@ -69,7 +70,8 @@ final class ScanWords {
                 new EventSelection(
                         fromMillis == NOT_GIVEN ? EventSelection.ALL.fromMillis() : fromMillis,
                         toMillis == NOT_GIVEN ? EventSelection.ALL.toMillis() : toMillis,
-                        names);
+                        names,
+                        text);
         return new Scan(
                 new ScanRange(
                         first == OLDEST ? 0 : first,
@@ -114,6 +116,9 @@ final class ScanWords {
         } else if (words.takeKeyword("NAMES")) {
             Words.requireFirst(names.isEmpty(), "names");
             names = words.takeEventNames("NAMES");
+        } else if (words.takeKeyword("CONTAINS")) {
+            Words.requireFirst(text.isEmpty(), "CONTAINS");
+            text = words.takeSearchedText();
         } else if (words.takeKeyword("PREVIEW")) {
             String expected = "number of bytes after PREVIEW";
             long taken = words.takeNumber(expected);

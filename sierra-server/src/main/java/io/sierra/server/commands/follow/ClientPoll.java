@@ -4,7 +4,9 @@ import io.netty.util.concurrent.ScheduledFuture;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.LongPoll;
+import io.sierra.cluster.subscription.PollSearch;
 import io.sierra.protocol.command.Command.Poll;
+import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.protocol.command.Command.ReadStreams;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.id.StreamId;
@@ -45,8 +47,9 @@ public final class ClientPoll {
      *
      * @param filter for the events that are wanted; unless it is {@link EventFilter#ALL}, the reply
      *     tells where to go on
+     * @param text that they have to contain, with the same effect; empty: none
      */
-    static Request.Follow request(Poll command, EventFilter filter, Client client) {
+    static Request.Follow request(Poll command, EventFilter filter, String text, Client client) {
         List<StreamId> streams =
                 command instanceof ReadStreams(var starts, _, _)
                         ? starts.stream().map(StreamStart::streamId).toList()
@@ -54,21 +57,24 @@ public final class ClientPoll {
         return new Request.Follow(
                 streams,
                 () -> client.node().subscriptions().latestOf(command),
-                () -> client.poll().begin(command, filter));
+                () -> client.poll().begin(command, filter, text));
     }
 
-    private void begin(Poll command, EventFilter filter) {
+    private void begin(Poll command, EventFilter filter, String text) {
         Poll seen = client.access().seen(command);
         Failure problem = problemWith(seen);
         if (problem != null) {
             throw new RefusedException(problem);
         }
-        boolean tellsNext = filter != EventFilter.ALL;
+        boolean tellsNext = filter != EventFilter.ALL || !text.isEmpty();
+        boolean mayMeetHidden =
+                client.access().limits() != null && command instanceof ReadPartitions;
+        PollSearch search = new PollSearch(text, /* isAfterFilter= */ mayMeetHidden);
         PendingPoll reply = new PendingPoll(client, command, tellsNext);
         LongPoll opened =
                 client.node()
                         .subscriptions()
-                        .open(seen, client.access().seen(filter), tellsNext, reply);
+                        .open(seen, client.access().seen(filter), search, tellsNext, reply);
         pending = reply;
         poll = opened;
         client.connection().add(reply);

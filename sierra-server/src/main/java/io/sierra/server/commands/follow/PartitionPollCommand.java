@@ -5,8 +5,8 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 
 /**
- * {@code EPREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [STREAMPREFIX <prefix>]
- * PARTITIONS <partition> … <sequence> …}.
+ * {@code EPREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [CONTAINS <text>] [STREAMPREFIX
+ * <prefix>] PARTITIONS <partition> … <sequence> …}.
  */
 public final class PartitionPollCommand extends FollowCommand {
     @Override
@@ -17,6 +17,6 @@ public final class PartitionPollCommand extends FollowCommand {
     @Override
     public Request.Follow parse(Words words, Client client) {
         PollWords poll = new PollWords(words);
-        return ClientPoll.request(poll.takePartitions(), poll.filter(), client);
+        return ClientPoll.request(poll.takePartitions(), poll.filter(), poll.text(), client);
     }
 }

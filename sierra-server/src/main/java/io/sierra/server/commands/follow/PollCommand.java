@@ -5,8 +5,9 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 
 /**
- * {@code EREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [PARTITION_KEY <uuid>] STREAMS
- * <stream_id> … <version> …}: reads, and waits for the first event if there is none.
+ * {@code EREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [CONTAINS <text>] [PARTITION_KEY
+ * <uuid>] STREAMS <stream_id> … <version> …}: reads, and waits for the first event if there is
+ * none.
  */
 public final class PollCommand extends FollowCommand {
     @Override
@@ -17,6 +18,6 @@ public final class PollCommand extends FollowCommand {
     @Override
     public Request.Follow parse(Words words, Client client) {
         PollWords poll = new PollWords(words);
-        return ClientPoll.request(poll.takeStreams(), poll.filter(), client);
+        return ClientPoll.request(poll.takeStreams(), poll.filter(), poll.text(), client);
     }
 }

@@ -22,6 +22,7 @@ final class PollWords {
 
     private final Words words;
     private final FilterWords filter;
+    private String text = "";
     private long count;
     private long blockMillis = Poll.NO_WAIT;
     private @Nullable PartitionKey partitionKey;
@@ -36,13 +37,18 @@ final class PollWords {
         return filter.filter();
     }
 
+    /** The text that events have to contain; empty if there is none. */
+    String text() {
+        return text;
+    }
+
     ReadStreams takeStreams() {
         while (!words.takeKeyword("STREAMS")) {
             if (words.takeKeyword("PARTITION_KEY")) {
                 Words.requireFirst(partitionKey == null, "partition key");
                 partitionKey = words.takePartitionKey();
             } else if (!takeOption()) {
-                throw words.unexpected("COUNT, BLOCK, NAMES, PARTITION_KEY or STREAMS");
+                throw words.unexpected("COUNT, BLOCK, NAMES, CONTAINS, PARTITION_KEY or STREAMS");
             }
         }
         List<StreamId> streamIds =
@@ -58,7 +64,7 @@ final class PollWords {
     ReadPartitions takePartitions() {
         while (!words.takeKeyword("PARTITIONS")) {
             if (!filter.takeStreamPrefix() && !takeOption()) {
-                throw words.unexpected("COUNT, BLOCK, NAMES, STREAMPREFIX or PARTITIONS");
+                throw words.unexpected("COUNT, BLOCK, NAMES, CONTAINS, STREAMPREFIX or PARTITIONS");
             }
         }
         List<PartitionSelector> selectors =
@@ -98,6 +104,11 @@ final class PollWords {
         if (words.takeKeyword("BLOCK")) {
             Words.requireFirst(blockMillis == Poll.NO_WAIT, "block");
             blockMillis = words.takeNumber("milliseconds after BLOCK");
+            return true;
+        }
+        if (words.takeKeyword("CONTAINS")) {
+            Words.requireFirst(text.isEmpty(), "CONTAINS");
+            text = words.takeSearchedText();
             return true;
         }
         return filter.takeNames();

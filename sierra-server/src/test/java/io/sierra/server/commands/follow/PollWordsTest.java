@@ -96,10 +96,10 @@ class PollWordsTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "EREAD | unexpected end of input: expected COUNT, BLOCK, NAMES, PARTITION_KEY or"
-                        + " STREAMS",
-                "EREAD a 1 | unexpected string: expected COUNT, BLOCK, NAMES, PARTITION_KEY or"
-                        + " STREAMS",
+                "EREAD | unexpected end of input: expected COUNT, BLOCK, NAMES, CONTAINS,"
+                        + " PARTITION_KEY or STREAMS",
+                "EREAD a 1 | unexpected string: expected COUNT, BLOCK, NAMES, CONTAINS,"
+                        + " PARTITION_KEY or STREAMS",
                 "EREAD COUNT | unexpected end of input: expected number",
                 "EREAD COUNT 0 STREAMS a 1 | number 0 must not be less than 1",
                 "EREAD COUNT 1 COUNT 1 STREAMS a 1 | count already specified",
@@ -108,7 +108,7 @@ class PollWordsTest {
                 "EREAD NAMES 0 STREAMS a 1 | number of names must be 1 to 1000, but got 0",
                 "EREAD NAMES 1 A NAMES 1 B STREAMS a 1 | names already specified",
                 "EREAD STREAMPREFIX a STREAMS a 1 | unexpected string: expected COUNT, BLOCK,"
-                        + " NAMES, PARTITION_KEY or STREAMS",
+                        + " NAMES, CONTAINS, PARTITION_KEY or STREAMS",
                 "EPREAD STREAMPREFIX a STREAMPREFIX b PARTITIONS 1 1 | stream prefix already"
                         + " specified",
                 "EREAD PARTITION_KEY x STREAMS a 1 | invalid partition key: expected a UUID"
@@ -121,7 +121,7 @@ class PollWordsTest {
                 "EREAD STREAMS a x | unexpected string: expected version or $",
                 "EREAD STREAMS a -1 | unexpected string: expected version or $",
                 "EPREAD PARTITION_KEY x | unexpected string: expected COUNT, BLOCK, NAMES,"
-                        + " STREAMPREFIX or PARTITIONS",
+                        + " CONTAINS, STREAMPREFIX or PARTITIONS",
                 "EPREAD PARTITIONS | unexpected end of input: expected partition id or key",
                 "EPREAD PARTITIONS 1 | unbalanced list of partitions: for each partition a sequence"
                         + " or $ is expected",

@@ -1,0 +1,5 @@
+/** Tests of reading. */
+@NullMarked
+package io.sierra.storage.read;
+
+import org.jspecify.annotations.NullMarked;
