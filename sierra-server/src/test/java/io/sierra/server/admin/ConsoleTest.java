@@ -239,6 +239,95 @@ final class ConsoleTest {
     }
 
     @Test
+    void search_findsStreamIds_inStoredEventsAndInNewOnes() throws IOException {
+        try (RespClient client = server.client()) {
+            client.callWithText("EAPPEND", "Maßband-客户-1", "Stored");
+            browser.open(server.page() + "#/events");
+            browser.await(".events .said", "new ones");
+
+            browser.type(".events input[type=search]", "MASSBAND-客户");
+
+            browser.await(".events .said", "1 event, new ones");
+            client.callWithText("EAPPEND", "Maßband-2", "Other");
+            client.callWithText("EAPPEND", "Maßband-客户-3", "Arrived");
+        }
+        browser.await(".events .rows", "Arrived");
+        assertThat(browser.textOf(".events .rows")).contains("Stored").doesNotContain("Other");
+    }
+
+    @Test
+    void search_inAStream_findsWhatIsBehindTheBeginningOfAnEvent() throws IOException {
+        try (RespClient client = server.client()) {
+            client.call("EAPPEND", "haystack", "Hidden", "PAYLOAD", "x".repeat(9_000) + "Needle");
+            client.call("EAPPEND", "haystack", "Plain", "PAYLOAD", "hay");
+        }
+
+        browser.open(server.page() + "#/streams/haystack?find=needle");
+
+        browser.await(".timeline .said", "1 event");
+        assertThat(browser.textOf(".timeline .rows")).contains("Hidden").doesNotContain("Plain");
+    }
+
+    /** Two simulated partitions of a million events each, of which only the newest has the text. */
+    @Test
+    void search_showsANewEvent_longBeforeAllAreSearched() {
+        browser.open(server.page());
+        browser.await(".streams .said", "streams");
+        String search =
+                """
+                (async () => {
+                    const {inOrder} = await import('/console/in-order.js');
+                    const call = async (_, partition, start, ...words) => {
+                        const at = start === '+' ? 999999 : start;
+                        const event = {partition_id: partition, partition_sequence: at, timestamp: at,
+                                stream_id: 's', event_name: 'E'};
+                        return !words.includes('CONTAINS') ? {events: [event], has_more: true}
+                                : {events: partition === 1 && start === '+' ? [event] : [],
+                                        next: at < 10000 ? null : at - 10000};
+                    };
+                    let searched = 0;
+                    for await (const events of inOrder({partitionCount: 2, call},
+                            {find: 'x', newestFirst: true}, (count) => searched += count)) {
+                        if (events.length > 0) {
+                            return searched;
+                        }
+                    }
+                })()
+                """;
+
+        assertThat(browser.evaluate(search)).isEqualTo("20000");
+    }
+
+    @Test
+    void copy_beginsDuringTheClick_andSaysIfItFails() throws IOException {
+        try (RespClient client = server.client()) {
+            client.call("EAPPEND", "copied", "Grown", "PAYLOAD", "x".repeat(3 << 20));
+        }
+        browser.open(server.page() + "#/streams/copied?event=0");
+        browser.await(".event .part", "The first 64.0 KiB");
+        String command = ".event header button + button";
+        String copiedByClick =
+                """
+                (() => {
+                    let copied = 'nothing';
+                    navigator.clipboard.writeText = async text => { copied = text; };
+                    navigator.clipboard.write = async ([item]) => { copied = item.types[0]; };
+                    [...document.querySelectorAll('%s')].find(b => /^Copy/.test(b.innerText)).click();
+                    return copied;
+                })()
+                """;
+
+        assertThat(browser.evaluate(copiedByClick.formatted(command))).startsWith("redis-cli -p ");
+        assertThat(browser.evaluate(copiedByClick.formatted(".event .part button")))
+                .isEqualTo("text/plain");
+
+        browser.evaluate("Object.defineProperty(navigator, 'clipboard', {value: undefined})");
+        browser.evaluate("document.execCommand = () => false");
+        browser.click(command);
+        browser.await(command, "Not copied");
+    }
+
+    @Test
     void eventsOfOneCorrelation_areShownInTheirOrder() throws IOException {
         try (RespClient client = server.client()) {
             for (String stream : List.of("cause-order", "cause-payment", "cause-parcel")) {
@@ -458,6 +547,81 @@ final class ConsoleTest {
                         + "(document.querySelector('input[type=range]'))");
         browser.await(".state output", "3, at ");
         assertThat(browser.textOf(".state .tree")).doesNotContain("449985000");
+    }
+
+    @Test
+    void fold_getsEachFieldAsItIs_andTellsWhereItFails() throws IOException {
+        String id = "0198c0de-0000-7000-8000-00000000f01d";
+        try (RespClient client = server.client()) {
+            client.callWithText(
+                    "EAPPEND",
+                    "folded-客户",
+                    "Größe😀",
+                    "EVENT_ID",
+                    id,
+                    "TIMESTAMP",
+                    "1700000000000",
+                    "METADATA",
+                    "a\r\n+payload\r\n$1",
+                    "PAYLOAD",
+                    " {\"ö\": [1]}");
+            for (String payload : List.of("-1.5e3", "null", "nullify", "2024-01-01", "\"a\"", "")) {
+                client.callWithText("EAPPEND", "folded-客户", "Next", "PAYLOAD", payload);
+            }
+        }
+        browser.open(server.page() + "#/state?stream=folded-%E5%AE%A2%E6%88%B7");
+        browser.await(".state .result", "Nothing computed yet");
+
+        browser.type(
+                ".state textarea",
+                "(all = [], e) => { if (all.push(e) < 7) return all;"
+                        + " throw JSON.stringify([all[0], all.map(one => one.payload)]); }");
+        browser.click(".state button.main");
+
+        browser.await(".state .problem", "folded-客户, version 6");
+        assertThat(browser.textOf(".state .problem"))
+                .contains("{\"event_id\":\"" + id + "\",\"partition_key\":\"")
+                .containsPattern(
+                        "\"partition_id\":\\d+,\"transaction_id\":\"[-0-9a-f]{36}\",\"partition_sequence\":\\d+,")
+                .contains(
+                        """
+                        "stream_version":0,"timestamp":1700000000000,"stream_id":"folded-客户",\
+                        "event_name":"Größe😀","metadata":"a\\r\\n+payload\\r\\n$1","payload":{"ö":[1]}},\
+                        [{"ö":[1]},-1500,null,"nullify","2024-01-01","a",""]]\
+                        """);
+    }
+
+    @Test
+    void eventOfAReply_isReadInOneStep_andTheSameWhereverItIsCut() throws IOException {
+        String reply;
+        try (RespClient client = server.client()) {
+            client.call("HELLO", "3");
+            client.callWithText("EAPPEND", "cut-客户", "Größe", "PAYLOAD", "a\r\nb");
+            client.call("EAPPEND", asBytes("cut-客户"), "Next", "METADATA", "%11");
+            reply = client.call("ESCAN", asBytes("cut-客户"), "-", "+");
+        }
+        browser.open(server.page());
+        browser.await(".streams .said", "streams");
+        String readings =
+                """
+                (async () => {
+                    const {Reader} = await import('/console/resp.js');
+                    const {readEvent} = await import('/console/event-reader.js');
+                    const letters = %s;
+                    const bytes = Uint8Array.from(letters, (letter) => letter.charCodeAt(0));
+                    const values = new Set();
+                    for (let cut = 0; cut < bytes.length; cut++) {
+                        const reader = new Reader({inText: true});
+                        [bytes.subarray(0, cut), bytes.subarray(cut)].forEach((piece) =>
+                                reader.feed(piece, (value) => values.add(JSON.stringify(value))));
+                    }
+                    return [values.size, readEvent(letters, letters.indexOf('%%11'), () => '') !== null,
+                            ...JSON.parse([...values][0]).events.map((event) => event.event_name)].join();
+                })()
+                """
+                        .formatted(new ObjectMapper().writeValueAsString(reply));
+
+        assertThat(browser.evaluate(readings)).isEqualTo("1,true,Größe,Next");
     }
 
     /** Best of three runs: others may use the machine. */

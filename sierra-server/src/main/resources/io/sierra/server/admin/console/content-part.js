@@ -63,9 +63,13 @@ export function contentPart(name, start, lengthBytes, load, file) {
     return element('section', {class: 'part', 'aria-label': name},
         element('div', {class: 'line'}, element('h3', {}, name), element('small', {}, size(lengthBytes)),
             element('span', {class: 'buttons'}, views,
-                copyButton('Copy', async () => textOf(await whole()) ?? hexDump(bytes)),
+                copyButton('Copy', () => bytes.length < lengthBytes ? whole().then(asText) : asText(bytes)),
                 element('button', {type: 'button', click: withWhole((all) => save(all, file))}, 'Save'))),
         said, body);
+}
+
+function asText(bytes) {
+    return textOf(bytes) ?? hexDump(bytes);
 }
 
 /** Text if it begins so; a character may be cut at the end. */

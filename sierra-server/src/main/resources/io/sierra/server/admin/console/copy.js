@@ -1,5 +1,4 @@
 import {element} from './dom.js';
-import {fieldsOf} from './info.js';
 
 const SHOWN_MILLIS = 1500;
 
@@ -14,7 +13,7 @@ const PLAIN = /^[\w./:@%+,=-]+$/;
 export function copyButton(name, text, attributes = {}) {
     return element('button', {type: 'button', ...attributes, click: async ({currentTarget: button}) => {
         try {
-            await copy(await text());
+            await copy(text());
             button.textContent = 'Copied';
         } catch {
             button.textContent = 'Not copied';
@@ -25,24 +24,41 @@ export function copyButton(name, text, attributes = {}) {
     }}, name);
 }
 
-/** Pages that came by plain HTTP from another machine have no clipboard, only the old way. */
+/** Safari lets a page begin to copy only during the click, so a text that comes later is promised. */
 async function copy(text) {
-    if (navigator.clipboard) {
-        await navigator.clipboard.writeText(text);
+    const isPromised = text instanceof Promise;
+    if (isPromised && navigator.clipboard && globalThis.ClipboardItem) {
+        const content = text.then((made) => new Blob([made], {type: 'text/plain'}));
+        await Promise.all([content, navigator.clipboard.write([new ClipboardItem({'text/plain': content})])]);
         return;
     }
+    const made = isPromised ? await text : text;
+    if (navigator.clipboard) {
+        await navigator.clipboard.writeText(made);
+    } else {
+        copyBySelection(made);
+    }
+}
+
+/** Pages that came by plain HTTP from another machine have no clipboard, only the old way. */
+function copyBySelection(text) {
     const area = element('textarea', {class: 'unseen'}, text);
     document.body.append(area);
     area.select();
-    document.execCommand('copy');
+    const isCopied = document.execCommand('copy');
     area.remove();
+    if (!isCopied) {
+        throw new Error('the browser has refused to copy');
+    }
 }
 
 /** A command as it is typed in a shell, with the address that clients of this server have. */
-export async function redisCli(session, ...words) {
-    const port = fieldsOf(await session.call('INFO', 'server')).get('tcp_port');
+export function redisCli(session, ...words) {
+    if (session.port === null) {
+        throw new Error('the port of the server is not known');
+    }
     const host = location.hostname.replace(/^\[|\]$/g, '');
-    return ['redis-cli', ...['localhost', '127.0.0.1'].includes(host) ? [] : ['-h', host], '-p', port,
+    return ['redis-cli', ...['localhost', '127.0.0.1'].includes(host) ? [] : ['-h', host], '-p', session.port,
         ...session.user ? ['--user', session.user, '--askpass'] : [], ...words].map(quoted).join(' ');
 }
 

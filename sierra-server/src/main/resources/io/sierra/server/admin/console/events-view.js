@@ -32,7 +32,7 @@ export class EventsView {
     #timer = null;
     #prefix = searchField('e.g. user-', () => this.#filter());
     #names = searchField('e.g. Placed Paid', () => this.#filter());
-    #find = searchField('in payloads, metadata, ids', () => this.#filter());
+    #find = searchField('in payloads, metadata, names, ids', () => this.#filter());
     #times = new TimeRange(() => this.#filter());
     #direction = element('button', {type: 'button', click: () => this.#turn()});
     #pause = element('button', {type: 'button', 'aria-pressed': 'false', click: () => this.#halt()}, 'Pause');
@@ -223,10 +223,10 @@ export class EventsView {
     }
 
     /** Everything since the first time that is asked for, and what comes, as any client can have it. */
-    async #asCommand() {
+    #asCommand() {
         const {prefix, names, find, since} = this.#scope(Object.fromEntries(this.#place.options));
         const from = `?from=${since === null ? 0 : new Date(since).toISOString()}`;
-        const command = await redisCli(this.#session,
+        const command = redisCli(this.#session,
             ...prefix ? ['PSUBSCRIBE', `sierra:stream:${prefix}*${from}`] : ['SUBSCRIBE', `sierra:all${from}`]);
         const ofNames = names.flatMap((name) => ['-e', `"event_name":${JSON.stringify(name)}`]);
         return [command, ...names.length ? [`grep --line-buffered -F ${ofNames.map(quoted).join(' ')}`] : [],

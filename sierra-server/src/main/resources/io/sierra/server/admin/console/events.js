@@ -31,13 +31,14 @@ export function beginningOf(event) {
 /**
  * Reads a page; {@code next} is where to go on, null if there is no more.
  *
- * @param filter between which times, both included, and which names, all if there are none; and how
- *     much of long payloads and metadata, if not all
+ * @param filter between which times, both included; which names, all if there are none; with which
+ *     text; and how much of long payloads and metadata, if not all
  */
-async function scan(session, command, newestFirst, {since = null, until = null, names = [], preview = null} = {}) {
+async function scan(session, command, newestFirst, {since = null, until = null, names = [], find = null, preview = null} = {}) {
     const page = await session.call(...command, ...newestFirst ? ['REV'] : [],
         ...since === null ? [] : ['FROMTIME', since], ...until === null ? [] : ['TOTIME', until + 1],
         ...names.length > 0 ? ['NAMES', names.length, ...names] : [],
+        ...find ? ['CONTAINS', find] : [],
         ...preview === null ? [] : ['PREVIEW', preview]);
     const events = page.events.map(eventOf);
     const last = events.at(-1);
@@ -66,11 +67,16 @@ export function partitionPageOf(session, partition, {newestFirst = false, from =
     return scan(session, ['EPSCAN', partition, ...range, 'COUNT', count], newestFirst, filter);
 }
 
-/** Whether a text is anywhere in the event, whatever the case of its letters. */
+/** Whether the server's CONTAINS finds a text in the event; subscriptions have no such filter. */
 export function contains(event, find) {
-    const wanted = find.toLowerCase();
-    return [titleOf(event), text(event.payload), text(event.metadata), event.event_id]
-        .some((part) => part.toLowerCase().includes(wanted));
+    const wanted = caseless(find);
+    return [event.event_name, event.erased ?? '', event.stream_id, event.event_id, event.payload, event.metadata]
+        .some((part) => caseless(text(part)).includes(wanted));
+}
+
+/** The lower case of İ would be two characters. */
+function caseless(letters) {
+    return letters.replaceAll('İ', 'i').toLowerCase().toUpperCase();
 }
 
 /** Events that were appended together are next to each other, and seldom more. */

@@ -6,24 +6,34 @@ const LINES_BEFORE = 2;
 
 const LONG_NUMBER = /\d{16}/;
 
-const events = [];
+/** What JSON begins with, or is. To try other texts takes far longer than to fold them. */
+const MAY_BE_JSON = /^\s*(?:[[{"]|(?:-?\d[\d.eE+-]*|true|false|null)\s*$)/;
+
+/** All events, as fold.js packs them. */
+const batches = [];
 let fold = null;
 
 /** After the first events, so many of them. */
 let state;
 let position = 0;
 
+/** The batch of the next event, and where that begins in its numbers and in its text. */
+let next = {batch: 0, number: 0, letter: 0};
+
+/** Of the event that the function has got last, which may change the event itself. */
+let last = null;
+
 self.onmessage = ({data}) => {
     try {
         if ('source' in data) {
             fold = compile(data.source);
-        } else if ('events' in data) {
-            events.push(...data.events);
-            advanceTo(events.length);
-            postMessage({read: events.length});
+        } else if ('batch' in data) {
+            batches.push(data.batch);
+            advanceTo(Infinity);
+            postMessage({read: position});
         } else {
             advanceTo(data.at);
-            postMessage({state, at: position, time: events[position - 1]?.timestamp});
+            postMessage({state, at: position, time: last?.timestamp});
         }
     } catch (problem) {
         postMessage({problem: {message: String(problem), line: lineOf(problem), event: failedAt()}});
@@ -52,23 +62,44 @@ function advanceTo(end) {
     if (end < position) {
         state = undefined;
         position = 0;
+        next = {batch: 0, number: 0, letter: 0};
+        last = null;
     }
-    while (position < end) {
-        const event = events[position];
-        // Made anew each time: the function may change it.
-        state = fold(state, {...event, payload: read(event.payload), metadata: read(event.metadata)});
+    while (position < end && next.batch < batches.length) {
+        if (next.number === batches[next.batch].numbers.length) {
+            next = {batch: next.batch + 1, number: 0, letter: 0};
+            continue;
+        }
+        const event = takeEvent(batches[next.batch]);
+        const {stream_id, stream_version, partition_key, timestamp} = event;
+        last = {stream_id, stream_version, partition_key, timestamp, isFolded: false};
+        state = fold(state, event);
+        last.isFolded = true;
         position++;
     }
 }
 
+function takeEvent({numbers, text}) {
+    const at = next.number;
+    next.number += 4;
+    const takeText = () => text.slice(next.letter, next.letter += numbers[next.number++]);
+    return {
+        event_id: takeText(), partition_key: takeText(), partition_id: numbers[at], transaction_id: takeText(),
+        partition_sequence: numbers[at + 1], stream_version: numbers[at + 2], timestamp: numbers[at + 3],
+        stream_id: takeText(), event_name: takeText(), metadata: read(takeText()), payload: read(takeText()),
+    };
+}
+
 /** The event that the function was at. */
 function failedAt() {
-    const event = events[position];
-    return event && {stream_id: event.stream_id, stream_version: event.stream_version, partition_key: event.partition_key};
+    return last?.isFolded === false ? last : undefined;
 }
 
 /** JSON if it is that, with exact numbers; else text. */
 function read(text) {
+    if (!MAY_BE_JSON.test(text)) {
+        return text;
+    }
     try {
         return LONG_NUMBER.test(text) ? JSON.parse(text, exact) : JSON.parse(text);
     } catch {

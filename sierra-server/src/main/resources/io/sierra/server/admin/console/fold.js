@@ -6,6 +6,32 @@ const ADDRESS = '/console/fold-worker.js';
 /** The one script that is named at run time. */
 const policy = globalThis.trustedTypes?.createPolicy('fold-worker', {createScriptURL: () => ADDRESS});
 
+/** Fields of an event that are numbers, and those that are texts; the worker takes them in this order. */
+const NUMBERS = 4;
+const TEXTS = 7;
+
+/**
+ * Events as one text and numbers: objects take longer to be handed to a worker than to be folded.
+ * Each event has its numbers, and then the length of each of its texts.
+ */
+function batchOf(events) {
+    const numbers = new Float64Array(events.length * (NUMBERS + TEXTS));
+    const texts = [];
+    let at = 0;
+    for (const event of events) {
+        numbers[at++] = event.partition_id;
+        numbers[at++] = event.partition_sequence;
+        numbers[at++] = event.stream_version;
+        numbers[at++] = event.timestamp;
+        for (const text of [event.event_id, event.partition_key, event.transaction_id, event.stream_id, event.event_name,
+            event.metadata, event.payload]) {
+            numbers[at++] = text.length;
+            texts.push(text);
+        }
+    }
+    return {numbers, text: texts.join('')};
+}
+
 /** One run of a function over events, in a thread that can be stopped whatever it does. */
 export class Fold {
     #worker = new Worker(policy?.createScriptURL('') ?? ADDRESS);
@@ -47,7 +73,8 @@ export class Fold {
                 }
                 const left = events.filter((event) => !isErased(event));
                 length += left.length;
-                this.#worker.postMessage({events: left});
+                const batch = batchOf(left);
+                this.#worker.postMessage({batch}, [batch.numbers.buffer]);
             }
             this.show(length);
         } catch (problem) {

@@ -1,10 +1,9 @@
-import {BEGINNING_BYTES, beginningOf, contains} from './events.js';
+import {BEGINNING_BYTES, beginningOf} from './events.js';
 import {inOrder} from './in-order.js';
 
 /** Stored events of all streams that fit, read as far as somebody looks. */
 export class History {
     #parts;
-    #find;
     #isNew;
     #isStopped = false;
 
@@ -20,13 +19,12 @@ export class History {
     /**
      * Reads nothing yet.
      *
-     * @param scope of {@link inOrder}, and a text to be found in the events
+     * @param scope of {@link inOrder}
      * @param isNew whether an event has come by itself meanwhile, and is not to be there twice
      */
-    constructor(connection, {find, ...scope}, isNew) {
-        this.#find = find;
+    constructor(connection, scope, isNew) {
         this.#isNew = isNew;
-        this.#parts = inOrder(connection, {...scope, preview: find ? null : BEGINNING_BYTES}, (read, time) => {
+        this.#parts = inOrder(connection, {...scope, preview: BEGINNING_BYTES}, (read, time) => {
             this.read += read;
             this.reached = Number.isFinite(time) ? time : this.reached;
         });
@@ -45,7 +43,7 @@ export class History {
             const {value, done} = await this.#parts.next();
             this.hasMore = !done;
             for (const event of value ?? []) {
-                if (!this.#isNew(event) && (!this.#find || contains(event, this.#find))) {
+                if (!this.#isNew(event)) {
                     this.events.push(beginningOf(event));
                     this.#newest.set(event.partition_id,
                         Math.max(event.partition_sequence, this.#newest.get(event.partition_id) ?? -1));

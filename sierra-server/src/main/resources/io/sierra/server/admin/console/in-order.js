@@ -14,23 +14,24 @@ const MOST_STREAMS = 200;
  * Events in the order in which they happened, or the other way round, in parts. A partition has an
  * order, several have times: each event comes after those before it in either.
  *
- * @param scope a stream's id and partition key, or the beginning of ids; between which times, and
- *     which names
+ * @param scope a stream's id and partition key, or the beginning of ids; between which times, which
+ *     names, and with which text
  * @param onRead told how many events were read, and the time up to which all of them are there
  */
 export async function* inOrder(connection, {stream, key, prefix, newestFirst = false, ...filter}, onRead = () => {}) {
-    const sources = stream ? [source((options) => pageOf(connection, stream, {...options, key}))]
+    const sources = stream ? [source('stream_version', (options) => pageOf(connection, stream, {...options, key}))]
         : await streamSources(connection, prefix)
             ?? Array.from({length: connection.partitionCount}, (_, partition) =>
-                source((options) => partitionPageOf(connection, partition, options)));
+                source('partition_sequence', (options) => partitionPageOf(connection, partition, options)));
     const most = Math.max(50, Math.floor(AT_A_TIME / sources.length));
     const options = {newestFirst, filter, count: Math.min(most, Math.max(5, Math.floor(FIRST / sources.length)))};
     const direction = newestFirst ? -1 : 1;
-    const compare = ([time, event], [otherTime, other]) => time - otherTime
-        || direction * (event.partition_id - other.partition_id || event.partition_sequence - other.partition_sequence);
-    let due = sources;
-    while (due.length > 0) {
-        await Promise.all(due.map((one) => readPage(one, options)));
+    const compare = (one, other) => one.time - other.time || direction
+        * (one.event.partition_id - other.event.partition_id || one.event.partition_sequence - other.event.partition_sequence);
+    const read = (due) => due.length === 0 ? null : Promise.all(due.map((one) => (filter.find ? searchPage : readPage)(one, options)));
+    let reading = read(sources);
+    while (reading !== null) {
+        const lookedAt = await reading;
         options.count = Math.min(most, 2 * options.count);
         const open = sources.filter((one) => !one.isOver);
         // Whatever comes later is behind the last event of its source. One without any may have the next.
@@ -39,17 +40,26 @@ export async function* inOrder(connection, {stream, key, prefix, newestFirst = f
         const ready = isUnknown ? [] : sources.flatMap((one) => {
             const stays = end === null ? -1 : one.events.findIndex((event) => compare(event, end) > 0);
             return one.events.splice(0, stays < 0 ? one.events.length : stays);
-        }).sort(compare);
-        onRead(ready.length, Math.abs(end?.[0] ?? Infinity));
-        yield ready.map(([, event]) => event).filter((event) => !prefix || event.stream_id.startsWith(prefix));
+        });
         // Those that are soon used up too, so that they are read at the same time.
-        due = open.filter((one) => one.last === end || one.events.length < options.count / 4);
+        reading = read(open.filter((one) => one.last === end || one.events.length < options.count / 4));
+        reading?.catch(() => {
+            // It is told when more is wanted.
+        });
+        await null; // lets the commands go: the server works while these events are sorted and used
+        ready.sort(compare);
+        onRead(lookedAt.reduce((sum, count) => sum + count), Math.abs(end?.time ?? Infinity));
+        yield ready.map(({event}) => event).filter((event) => !prefix || event.stream_id.startsWith(prefix));
     }
 }
 
-/** Where events come from in their order, each with a time that never falls, also where that of the events does. */
-function source(read) {
-    return {read, next: null, events: [], last: null, isOver: false};
+/**
+ * Where events come from in their order, each with a time that never falls, also where that of the events does.
+ *
+ * @param position the field of its events that counts them
+ */
+function source(position, read) {
+    return {position, read, next: null, events: [], last: null, ahead: null, isOver: false};
 }
 
 /** Those of the streams that begin so; null if there are many, all are wanted, or the list is not ready. */
@@ -60,7 +70,7 @@ async function streamSources(connection, prefix) {
     try {
         const {streams, has_more: hasMore} = await connection.call('ESTREAMS', 'PREFIX', prefix, 'COUNT', MOST_STREAMS);
         return hasMore ? null : streams.map(({stream_id: id, partition_key: key}) =>
-            source((options) => pageOf(connection, id, {...options, key})));
+            source('stream_version', (options) => pageOf(connection, id, {...options, key})));
     } catch (problem) {
         if (problem instanceof ServerError) {
             return null;
@@ -69,12 +79,38 @@ async function streamSources(connection, prefix) {
     }
 }
 
+/** Reads the next page of a source; the number of its events. */
 async function readPage(one, {newestFirst, count, filter}) {
     const page = await one.read({newestFirst, count, filter, from: one.next});
     one.next = page.next;
     one.isOver = page.next === null;
     for (const event of page.events) {
-        one.last = [Math.max(one.last?.[0] ?? -Infinity, newestFirst ? -event.timestamp : Number(event.timestamp)), event];
-        one.events.push(one.last);
+        one.events.push(reach(one, event, newestFirst));
     }
+    return page.events.length;
+}
+
+/**
+ * The same for events with a text; the number of those that were searched, if more are to come. A
+ * page may have none, so the event after it tells which time the source has come to: what the others
+ * have found need not wait until all of this one is searched.
+ */
+async function searchPage(one, options) {
+    const [first] = await Promise.all([one.ahead ?? nextEventOf(one, options), readPage(one, options)]);
+    one.ahead = one.isOver ? null : await nextEventOf(one, options);
+    if (!one.ahead || !first) {
+        return 0;
+    }
+    reach(one, one.ahead, options.newestFirst);
+    return Math.abs(one.ahead[one.position] - first[one.position]);
+}
+
+async function nextEventOf(one, {newestFirst, filter}) {
+    const page = await one.read({newestFirst, count: 1, filter: {...filter, find: null, preview: 0}, from: one.next});
+    return page.events[0];
+}
+
+function reach(one, event, newestFirst) {
+    one.last = {time: Math.max(one.last?.time ?? -Infinity, newestFirst ? -event.timestamp : Number(event.timestamp)), event};
+    return one.last;
 }

@@ -1,5 +1,7 @@
 /** The protocol of SierraDB's clients, RESP3: what docs/protocol.md calls a bulk string is bytes. */
 
+import {readEvent} from './event-reader.js';
+
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -54,7 +56,7 @@ export class Reader {
     #neededLength = 0;
     #open = [];
 
-    /** @param inText whether bulk strings are wanted as text, which takes half the time for many */
+    /** @param inText whether bulk strings are wanted as text, which is much faster for many events */
     constructor({inText = false} = {}) {
         this.#inText = inText;
     }
@@ -84,6 +86,12 @@ export class Reader {
 
     /** Reads one line with what belongs to it; false if it is not there yet. */
     #take(onValue) {
+        const read = this.#inText && readEvent(this.#text, this.#at, this.#textBetween);
+        if (read) {
+            this.#at = read.end;
+            this.#close(read.event, onValue);
+            return true;
+        }
         const end = this.#text.indexOf('\r', this.#at);
         if (end < 0 || end + 1 >= this.#text.length) {
             return false;
@@ -127,10 +135,10 @@ export class Reader {
         }
     }
 
-    #textBetween(start, end) {
+    #textBetween = (start, end) => {
         const letters = this.#text.slice(start, end);
         return BEYOND_ASCII.test(letters) ? decoder.decode(this.#bytes.subarray(start, end)) : letters;
-    }
+    };
 
     /** A value is complete, and perhaps what it is in. */
     #close(value, onValue) {

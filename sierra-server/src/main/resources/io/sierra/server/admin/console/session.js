@@ -1,4 +1,5 @@
 import {Connection, ConnectionLost} from './connection.js';
+import {fieldsOf} from './info.js';
 
 const RETRY_MILLIS = 2000;
 
@@ -10,12 +11,17 @@ export class Session extends EventTarget {
     #login = null;
     #connection = null;
 
+    /** The port of other clients; null if the user may not ask for it. */
+    port = null;
+
     /** Connects; fails with NOAUTH if one has to log in first. */
     async open(login = this.#login) {
         const connection = await Connection.open(login);
         this.#login = login;
         this.#connection = connection;
         connection.addEventListener('close', () => this.#onClose());
+        // Asked now, so that a command with it can be copied during a click.
+        connection.call('INFO', 'server').then((info) => this.port = fieldsOf(info).get('tcp_port'), () => this.port = null);
         this.#tell('open');
     }
 

@@ -1,14 +1,14 @@
 import {preview} from './content.js';
 import {calmly, element, emptiness, failure, field} from './dom.js';
 import {EraseButton} from './erase-button.js';
-import {BEGINNING_BYTES, beginningOf, contains, isErased, pageOf, titleOf} from './events.js';
+import {BEGINNING_BYTES, beginningOf, isErased, pageOf, titleOf} from './events.js';
 import {address, changed, slip} from './place.js';
 import {text} from './resp.js';
 import {counted, time} from './text.js';
 import {TimeRange} from './time-field.js';
 import {VirtualList} from './virtual-list.js';
 
-/** Events that are read while a filter finds nothing, before somebody is asked. */
+/** Events that are read at a time. */
 const PAGE = 500;
 
 /** The events of one stream, as its address says: in which order, between which, with what in them. */
@@ -166,12 +166,11 @@ export class Timeline {
         const newestFirst = !this.#isOldestFirst();
         const ends = [number('from'), number('to')];
         const [first, to] = newestFirst ? ends.reverse() : ends;
-        const find = options.get('find');
-        const filter = {since: number('since'), until: number('until'), preview: find ? null : BEGINNING_BYTES};
+        const filter = {since: number('since'), until: number('until'), find: options.get('find'), preview: BEGINNING_BYTES};
         const page = await pageOf(this.#session, this.#place.item,
             {newestFirst, from: this.#next ?? first, to, count: PAGE, key: options.get('key'), filter});
         if (mine === this.#shown) {
-            this.#events.push(...page.events.filter((event) => !find || contains(event, find)).map(beginningOf));
+            this.#events.push(...page.events.map(beginningOf));
             this.#next = page.next;
             this.#hasMore = page.next !== null;
         }
