@@ -104,6 +104,10 @@ final class Scenarios {
                             Need.LINUX,
                             Need.POSTGRESQL),
                     Scenario.of(
+                            "first-record",
+                            "the first erasure and long stream id beside nodes of earlier releases",
+                            FirstRecordScenario::run),
+                    Scenario.of(
                             "upgrade",
                             "nodes go from an earlier release to this version and back, under load"
                                     + " and kills",

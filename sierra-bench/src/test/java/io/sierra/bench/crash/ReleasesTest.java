@@ -1,0 +1,11 @@
+package io.sierra.bench.crash;
+
+import org.junit.jupiter.api.Test;
+
+/** Nodes of this version beside those of released commits, which are built on first use. */
+final class ReleasesTest extends ShortScenarios {
+    @Test
+    void firstRecordOfANewKindWaitsForEveryNode() throws Exception {
+        run("first-record", /* rounds= */ 1);
+    }
+}
