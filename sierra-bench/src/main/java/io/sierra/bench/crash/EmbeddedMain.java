@@ -7,6 +7,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.lang.ref.Reference;
 import java.lang.reflect.InvocationTargetException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -18,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -266,11 +266,11 @@ final class EmbeddedMain {
     }
 
     /** Takes all memory but a few bytes, and gives it back. */
+    @SuppressWarnings("UnusedVariable") // null lets the array go
     private void fillHeap() {
         opened.mayFail = true;
         wasExhausted = true;
-        AtomicReference<byte @Nullable []> free =
-                new AtomicReference<>(new byte[random.nextInt(MAX_FREE_BYTES)]);
+        byte[] free = new byte[random.nextInt(MAX_FREE_BYTES)];
         for (int length = 100_000; length > 0; length /= 10) {
             try {
                 while (true) {
@@ -282,7 +282,8 @@ final class EmbeddedMain {
                 // Shorter ones may fit.
             }
         }
-        free.set(null);
+        Reference.reachabilityFence(free);
+        free = null;
         LockSupport.parkNanos(random.nextInt(MAX_FULL_MILLIS) * 1_000_000L);
         hog = null;
     }
