@@ -571,6 +571,9 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
      * #refusalOf}. Threads of buckets wait for this, once.
      */
     private @Nullable Failure adoptFeature(String feature) throws IOException {
+        if (feature.equals(Features.TAKEOVERS)) { // only the leader sees that an append is one
+            return features.refusalOf(feature, /* partitionId= */ 0);
+        }
         return onLooks(() -> {
             features.agree(feature);
             return null;

@@ -49,7 +49,9 @@ public final class FeatureAgreement {
                     "stream id must be at most %d bytes in length"
                             .formatted(StreamId.MAX_SHORT_LENGTH_BYTES),
                     Features.ERASURES,
-                    "nothing can be erased");
+                    "nothing can be erased",
+                    Features.TAKEOVERS,
+                    "the server cannot write behind a client's events in one of its own streams");
 
     private final Membership membership;
     private final EventStore store;

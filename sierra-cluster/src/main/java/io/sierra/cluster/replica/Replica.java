@@ -313,7 +313,8 @@ final class Replica implements ReplicaActions {
                         protocol.isMajorityFull() ? fullDisk() : null);
         boolean isAboutLatest = saysWhatIsLatest(result);
         if (result instanceof AppendResult.Refused && !isAboutLatest) {
-            answers.give(request, isForAnother(result) ? refusedByNobody() : result);
+            boolean isForLater = result instanceof AppendResult.Refused(Failure.NoLeader _);
+            answers.give(request, isForLater || isForAnother(result) ? refusedByNobody() : result);
             return; // it rests on no entry
         }
         long index = store.lastLogIndex(partitionId);

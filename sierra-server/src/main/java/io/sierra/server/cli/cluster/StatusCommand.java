@@ -210,8 +210,7 @@ final class StatusCommand extends RemoteCommand {
     }
 
     private CommandFailedException failure(IOException e) {
-        return new CommandFailedException(
-                "no SierraDB server at " + server() + ": " + e.getMessage(), e);
+        return server().failure(e);
     }
 
     private void printJson(List<ClusterStatus> answers, NextRestart next)
