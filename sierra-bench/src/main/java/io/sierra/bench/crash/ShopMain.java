@@ -23,9 +23,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -44,7 +41,7 @@ final class ShopMain {
     private static final int MAX_REST_MILLIS = 100;
 
     /** Least time in which an instance takes orders before it starts its processor. */
-private static final int HEAD_START_MILLIS = 3_000;
+    private static final int HEAD_START_MILLIS = 3_000;
 
     private static final int EVENTS_PER_ERROR = 50;
 
@@ -224,7 +221,8 @@ private static final int HEAD_START_MILLIS = 3_000;
         }
         TimeUnit.MILLISECONDS.sleep(10); // so that faults often come within a transaction
         // Each time again, like a duplicate key; never alone, or the event would be parked.
- if (batch.size() > 1 && batch.stream().anyMatch(one -> one.id().hashCode() % EVENTS_PER_ERROR == 0)) {
+        if (batch.size() > 1
+                && batch.stream().anyMatch(one -> one.id().hashCode() % EVENTS_PER_ERROR == 0)) {
             try (Statement statement = transaction.createStatement()) {
                 statement.execute("SELECT 1 / 0");
             } catch (SQLException _) {
