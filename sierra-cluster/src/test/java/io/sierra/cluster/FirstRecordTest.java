@@ -23,7 +23,7 @@ final class FirstRecordTest {
 
     private static final StreamId USERS = StreamId.of("$users");
 
-@TempDir Path directory;
+    @TempDir Path directory;
 
     private static AppendResult appendLongId(TestCluster cluster, int node) throws Exception {
         return TestCluster.append(
@@ -45,39 +45,48 @@ final class FirstRecordTest {
                 });
     }
 
-    private static AppendResult appendToUsers(TestCluster cluster, PartitionKey key) throws Exception {
- byte[] name = {'E'};
- NewEvent event = new NewEvent(USERS, name, null, new ExpectedVersion.Any(), NewEvent.NOW, name, name);
- return TestCluster.append(cluster.node(0), key, event);
-}
+    private static AppendResult appendToUsers(TestCluster cluster, PartitionKey key)
+            throws Exception {
+        byte[] name = {'E'};
+        NewEvent event =
+                new NewEvent(
+                        USERS, name, null, new ExpectedVersion.Any(), NewEvent.NOW, name, name);
+        return TestCluster.append(cluster.node(0), key, event);
+    }
 
-@Test
-void takeoverOfAnOwnStream_needsEveryNode() throws Exception {
- PartitionKey own = USERS.defaultPartitionKey();
- try (TestCluster cluster = new TestCluster(directory, NODES)) {
-   cluster.startAll();
-   awaitLast(cluster, true);
-   PartitionKey stray = new PartitionKey(~own.mostSignificantBits(), own.leastSignificantBits());
-   assertThat(appendToUsers(cluster, stray)).isInstanceOf(AppendResult.Appended.class);
-   cluster.stop(2);
-   awaitLast(cluster, false);
-   assertThat(appendToUsers(cluster, own)).asString().contains("until node 2");
+    @Test
+    void takeoverOfAnOwnStream_needsEveryNode() throws Exception {
+        PartitionKey own = USERS.defaultPartitionKey();
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            cluster.startAll();
+            awaitLast(cluster, true);
+            PartitionKey stray =
+                    new PartitionKey(~own.mostSignificantBits(), own.leastSignificantBits());
+            assertThat(appendToUsers(cluster, stray)).isInstanceOf(AppendResult.Appended.class);
+            cluster.stop(2);
+            awaitLast(cluster, false);
+            assertThat(appendToUsers(cluster, own)).asString().contains("until node 2");
 
-   cluster.start(2);
-   awaitLast(cluster, true);
-   TestCluster.await("the stream is taken over", () -> isTakenOver(cluster, own));
-   for (int node = 0; node < NODES; node++) {
-      assertThat(featuresOf(cluster, node)).contains(Features.TAKEOVERS);
-   }
- }
-}
+            cluster.start(2);
+            awaitLast(cluster, true);
+            TestCluster.await("the stream is taken over", () -> isTakenOver(cluster, own));
+            for (int node = 0; node < NODES; node++) {
+                assertThat(featuresOf(cluster, node)).contains(Features.TAKEOVERS);
+            }
+        }
+    }
 
-/** The leader may not have heard yet that all nodes are up. */
-private static boolean isTakenOver(TestCluster cluster, PartitionKey own) {
-  try { return appendToUsers(cluster, own) instanceof AppendResult.Appended; } catch (Exception e) { throw new AssertionError(e); }
-}
+    /** The leader may not have heard yet that all nodes are up. */
+    private static boolean isTakenOver(TestCluster cluster, PartitionKey own) {
+        try {
+            return appendToUsers(cluster, own) instanceof AppendResult.Appended;
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
+    }
 
-@Test void firstRecord_needsEveryNode_andLaterOnesAMajority() throws Exception {
+    @Test
+    void firstRecord_needsEveryNode_andLaterOnesAMajority() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
             cluster.startAll();
             awaitLast(cluster, true);
