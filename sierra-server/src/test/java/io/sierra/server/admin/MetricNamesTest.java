@@ -26,6 +26,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -97,7 +98,9 @@ final class MetricNamesTest {
                                         startMillis,
                                         new Group.Hang("a", 1),
                                         Set.of())),
-                        List.of(),
+                        Collections.nCopies(
+                                node.partitioning().partitionCount(),
+                                new Group.Share(0, /* owner= */ null)),
                         new Group.Timeout("b", 1));
         StreamId stream = Groups.streamOf("g");
         NewEvent event =
