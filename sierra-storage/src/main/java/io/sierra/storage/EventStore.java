@@ -454,7 +454,10 @@ public final class EventStore implements AutoCloseable {
 
         @Override
         public @Nullable Failure allow(String feature, boolean isNew) throws IOException {
-            return has(feature) ? null : newFeature.allow(feature, isNew);
+            // A node of several has a feature before the others have confirmed it. Only here it
+            // shows that an append is a takeover; the other features were judged on their way.
+            boolean isDecided = has(feature) && !feature.equals(Features.TAKEOVERS);
+            return isDecided ? null : newFeature.allow(feature, isNew);
         }
     }
 
