@@ -105,7 +105,8 @@ class TestStoreTest {
         try {
             result = step.operation.on(store);
         } catch (Exception e) {
-            Throwable cause = e instanceof CompletionException ? e.getCause() : e;
+            Throwable cause =
+                    e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
             result =
                     switch (cause) {
                         case RefusedException refused -> "refused: " + refused.code();
