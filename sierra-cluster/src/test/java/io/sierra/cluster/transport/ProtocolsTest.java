@@ -5,17 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jgroups.JChannel;
+import org.jgroups.Message;
 import org.jgroups.Receiver;
 import org.jgroups.View;
 import org.jgroups.conf.ClassConfigurator;
-import org.jgroups.protocols.DELAY;
 import org.jgroups.protocols.DISCARD;
 import org.jgroups.protocols.MERGE3;
 import org.jgroups.stack.IpAddress;
 import org.jgroups.stack.Protocol;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +57,18 @@ class ProtocolsTest {
                 .isEqualTo(ClassConfigurator.getProtocolId(MERGE3.class));
     }
 
+    /** Sends messages late. DELAY of JGroups has a thread that spins until the JVM ends. */
+    private static final class SlowNetwork extends Protocol {
+        private final Executor later =
+                CompletableFuture.delayedExecutor(DELAY_MILLIS, TimeUnit.MILLISECONDS);
+
+        @Override
+        public @Nullable Object down(Message message) {
+            later.execute(() -> down_prot.down(message));
+            return null;
+        }
+    }
+
     /** Starts a node with a slow network; returns what cuts it off from the others. */
     private DISCARD startAlone(int node) throws Exception {
         IpAddress self = new IpAddress(InetAddress.getLoopbackAddress(), firstPort + node);
@@ -61,11 +76,9 @@ class ProtocolsTest {
         opened.add(names);
         names.start();
         DISCARD cut = new DISCARD().discardAll(true);
-        DELAY delay = new DELAY();
-        delay.setOutDelay(DELAY_MILLIS);
-        delay.setValue("constant_delay", true);
+
         List<Protocol> stack = new Protocols(self, null).stack(names, /* multicast= */ false);
-        stack.addAll(1, List.of(delay, cut));
+        stack.addAll(1, List.of(new SlowNetwork(), cut));
         JChannel channel = new JChannel(stack);
         opened.add(channel);
         channel.setReceiver(
