@@ -7,7 +7,6 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
-import java.lang.ref.Reference;
 import java.lang.reflect.InvocationTargetException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -265,12 +264,15 @@ final class EmbeddedMain {
         }
     }
 
+    /** The few bytes; nobody reads them. */
+    @SuppressWarnings("unused")
+    private byte @Nullable [] free;
+
     /** Takes all memory but a few bytes, and gives it back. */
-    @SuppressWarnings("UnusedVariable") // null lets the array go
     private void fillHeap() {
         opened.mayFail = true;
         wasExhausted = true;
-        byte[] free = new byte[random.nextInt(MAX_FREE_BYTES)];
+        free = new byte[random.nextInt(MAX_FREE_BYTES)];
         for (int length = 100_000; length > 0; length /= 10) {
             try {
                 while (true) {
@@ -282,7 +284,6 @@ final class EmbeddedMain {
                 // Shorter ones may fit.
             }
         }
-        Reference.reachabilityFence(free);
         free = null;
         LockSupport.parkNanos(random.nextInt(MAX_FULL_MILLIS) * 1_000_000L);
         hog = null;
