@@ -8,10 +8,14 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.read.ReadAhead;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
@@ -106,11 +110,28 @@ final class UnreadablePagesTest {
 
         private void loseFrames(int rounds) throws IOException {
             fill(EVENTS, rounds);
+            // An idle bucket notes its durable end, which would make the cut file long again.
+            while (endsWithEvents()) {
+                Thread.onSpinWait();
+            }
             cut("data.evts", 2L * (PAYLOAD.length() + OVERHEAD_BYTES));
             for (int i = 2; i < EVENTS; i++) {
                 requireUnreadable(i);
                 read(0);
             }
+        }
+
+        private boolean endsWithEvents() throws IOException {
+            MemorySegment bytes = MemorySegment.ofArray(Files.readAllBytes(file));
+            SegmentId segment = new SegmentId(0, 0, SegmentId.saltOf(store.meta().storeId()));
+            FrameReader frame = new FrameReader(segment, file.toString(), bytes);
+            boolean hasEvents = true;
+            long offset = SegmentHeader.LENGTH_BYTES;
+            while (frame.look(offset) == FrameReader.Verdict.VALID) {
+                hasEvents = frame.kind().hasEvents();
+                offset = frame.nextFileOffset();
+            }
+            return hasEvents;
         }
 
         private void loseIndex(int rounds) throws IOException {
