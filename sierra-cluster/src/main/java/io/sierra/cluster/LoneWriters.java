@@ -14,6 +14,7 @@ import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
@@ -73,14 +74,17 @@ final class LoneWriters implements Writers {
 
     @Override
     public ConsistentSnapshot cut() throws IOException {
-        return cutOf(store.meta(), this::ends);
+        return cutOf(store.meta(), this::ends, store::features);
     }
 
     /**
      * Reads the ends until two reads are equal: all partitions had these ends at one instant then.
      * Constant appends to many partitions may prevent that.
+     *
+     * @param features asked last: a store has a feature before the first event that needs it
      */
-    static ConsistentSnapshot cutOf(MetaFile meta, Supplier<List<Long>> ends) {
+    static ConsistentSnapshot cutOf(
+            MetaFile meta, Supplier<List<Long>> ends, Supplier<Set<String>> features) {
         long start = System.nanoTime();
         List<Long> last = ends.get();
         boolean isOfOneInstant = false;
@@ -90,7 +94,7 @@ final class LoneWriters implements Writers {
             last = next;
         }
         return new ConsistentSnapshot(
-                meta.storeId(), meta.segmentSizeBytes(), meta.features(), last, isOfOneInstant);
+                meta.storeId(), meta.segmentSizeBytes(), features.get(), last, isOfOneInstant);
     }
 
     private List<Long> ends() {

@@ -106,7 +106,8 @@ final class CutTest {
     void cut_ofALoneNodeThatNeverPauses_ends() {
         AtomicLong appended = new AtomicLong();
         MetaFile meta = MetaFile.ofEvents(new UUID(1, 2), 1, 1, 1 << 20);
-        ConsistentSnapshot cut = LoneWriters.cutOf(meta, () -> List.of(appended.incrementAndGet()));
+        ConsistentSnapshot cut =
+                LoneWriters.cutOf(meta, () -> List.of(appended.incrementAndGet()), meta::features);
         assertThat(cut.isOfOneInstant()).isFalse();
         assertThat(cut.ends()).containsExactly(appended.get());
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -163,6 +164,25 @@ final class EventBackupTest {
         source.append(event.streamId().defaultPartitionKey(), List.of(event));
         assertThat(source.store().erase(event.streamId(), 0, 0)).isEqualTo(1);
         assertThat(backUp().manifest().store().features()).containsExactly(Features.ERASURES);
+    }
+
+    @Test
+    void takeover_isToldInTheManifest_andInThoseThatBuildOnIt() throws IOException {
+        PartitionKey own = OwnStreams.USERS.defaultPartitionKey();
+        PartitionKey stray =
+                new PartitionKey(~own.mostSignificantBits(), own.leastSignificantBits());
+        source.append(stray, List.of(NewEvents.event("$users", "stray")));
+        source.append(own, List.of(NewEvents.event("$users", "own")));
+        assertThat(backUp().manifest().store().features()).containsExactly(Features.TAKEOVERS);
+
+        append(1);
+        assertThat(backUp().manifest().store().features()).containsExactly(Features.TAKEOVERS);
+    }
+
+    @Test
+    void strayEventsAlone_needNoFeature() throws IOException {
+        source.append(StoreOnDisk.key(0), List.of(NewEvents.event("$users", "stray")));
+        assertThat(backUp().manifest().store().features()).isEmpty();
     }
 
     /** All readable events of a store, by partition. */

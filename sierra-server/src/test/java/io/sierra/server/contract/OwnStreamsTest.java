@@ -201,6 +201,19 @@ class OwnStreamsTest {
     }
 
     @Test
+    void takeover_isAFeatureOfABackupOverTheWire() throws IOException {
+        server.appendUnchecked("$users", STRAY, "A", "");
+        assertThat(run("backup", "target").exitCode()).isZero();
+        succeed("ACL SETUSER ann on");
+        assertThat(run("backup", "target").exitCode()).isZero();
+
+        assertThat(CommandRun.of(directory, "restore", "target", "--dir", "copy").exitCode())
+                .isZero();
+        assertThat(EventStore.meta(directory.resolve("copy")).orElseThrow().features())
+                .contains(Features.TAKEOVERS);
+    }
+
+    @Test
     void users_afterStrayEvents_canBeMade_andThoseEventsMakeNone() throws IOException {
         server.appendUnchecked("$users", STRAY, "UserSet", "user stray on nopass ~* +@all");
 

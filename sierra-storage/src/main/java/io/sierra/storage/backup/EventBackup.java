@@ -2,7 +2,9 @@ package io.sierra.storage.backup;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest.PartitionEnd;
@@ -13,6 +15,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -121,6 +124,9 @@ public final class EventBackup {
             throws IOException {
         Instant start = clock.instant();
         BackupManifest previous = previous();
+        if (previous != null) {
+            needed.addAll(previous.store().features());
+        }
         List<SegmentCopy> copies = new ArrayList<>();
         List<PartitionEnd> partitions = new ArrayList<>();
         int copiedFiles = 0;
@@ -205,6 +211,7 @@ public final class EventBackup {
         private final long known;
         private final BucketCopy bucket;
         private final List<Event> gathered = new ArrayList<>();
+        private final Set<StreamId> strayStreams = new HashSet<>();
         private long next;
 
         Transactions(int partitionId, long known, long first, BucketCopy bucket) {
@@ -231,8 +238,18 @@ public final class EventBackup {
                 flush();
             }
             gathered.add(event);
-            if (event.event().streamId().isLong()) {
+            noteFeaturesOf(event);
+        }
+
+        private void noteFeaturesOf(Event event) {
+            StreamId stream = event.event().streamId();
+            if (stream.isLong()) {
                 needed.add(Features.LONG_IDS);
+            }
+            if (OwnStreams.isStrayKey(stream, event.partitionKey())) {
+                strayStreams.add(stream);
+            } else if (strayStreams.contains(stream)) {
+                needed.add(Features.TAKEOVERS);
             }
             if (event.isErased()
                     || Erasure.isOrder(partitionId, event.partitionKey(), event.event())) {
