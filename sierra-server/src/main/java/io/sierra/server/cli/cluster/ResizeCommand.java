@@ -51,11 +51,11 @@ final class ResizeCommand extends RemoteCommand {
                             nodes, status.map(this::whatIsNext).orElse(""));
             out().flush();
             return 0;
-        } catch (RespValue.RefusedException e) {
-            throw new CommandFailedException(reasonOf(String.valueOf(e.getMessage())), e);
         } catch (IOException e) {
-            throw new CommandFailedException(
-                    "no SierraDB server at " + server() + ": " + e.getMessage(), e);
+            String error = String.valueOf(e.getMessage());
+            throw e instanceof RespValue.RefusedException && error.startsWith("ERR ")
+                    ? new CommandFailedException(reasonOf(error), e)
+                    : server().failure(e);
         }
     }
 

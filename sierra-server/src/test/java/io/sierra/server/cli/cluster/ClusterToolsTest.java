@@ -2,8 +2,10 @@ package io.sierra.server.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -113,6 +115,17 @@ final class ClusterToolsTest {
             assertThat(CommandRun.of(home, "cluster", "resize", "1", address[0], address[1]))
                     .isEqualTo(new CommandRun(1, "", "sierradb: N must be 2 to 1024 and not 1\n"));
             assertThat(CommandRun.of(home, "cluster", "resize", "x").err()).contains("(N)");
+        }
+    }
+
+    @Test
+    void resize_withoutThePassword_saysThatTheServerRefuses() throws Exception {
+        try (RealServer server =
+                new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
+            String address = "127.0.0.1:" + server.address().getPort();
+
+            assertThat(CommandRun.of(home, "cluster", "resize", "3", "--address", address).err())
+                    .startsWith("sierradb: " + address + " refuses: NOAUTH the server needs a");
         }
     }
 
