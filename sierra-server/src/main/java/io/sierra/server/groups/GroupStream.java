@@ -63,6 +63,10 @@ final class GroupStream {
         this.partitionId = node.partitioning().partitionOf(streamId.defaultPartitionKey());
     }
 
+    int partitionId() {
+        return partitionId;
+    }
+
     /**
      * Id of a group's stream.
      *

@@ -218,6 +218,9 @@ public final class Groups implements AutoCloseable {
         List<Status> found = new ArrayList<>();
         for (ListedStream stream : page.streams()) {
             GroupStream state = new GroupStream(node, stream.streamId());
+            if (stream.partitionId() != state.partitionId()) {
+                continue; // stray events, which earlier releases took
+            }
             state.refresh(reader);
             Group group = present(state);
             if (group != null) {

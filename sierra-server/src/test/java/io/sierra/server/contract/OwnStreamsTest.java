@@ -48,11 +48,11 @@ class OwnStreamsTest {
 
     @BeforeEach
     void start() throws IOException {
-        start("data");
+        start(STORE, "data");
     }
 
-    private void start(String name) throws IOException {
-        server = RealServer.with(STORE, directory.resolve(name));
+    private void start(StoreOptions options, String name) throws IOException {
+        server = RealServer.with(options, directory.resolve(name));
         client = server.connect();
         client.call("HELLO", "3");
     }
@@ -239,6 +239,18 @@ class OwnStreamsTest {
     }
 
     @Test
+    void group_withStrayEventsInSeveralPartitions_isListedOnce() throws IOException {
+        stop();
+        start(STORE.withPartitioning(4, 1), "other");
+        for (int partitionId = 0; partitionId < 4; partitionId++) {
+            server.appendUnchecked("$group-g", OwnStreams.keyOfOrders(partitionId), "A", "");
+        }
+        var _ = join("g", "LATEST");
+
+        assertThat(succeed("ESUBS GROUPS").elements()).hasSize(1);
+    }
+
+    @Test
     void group_withWhatIsNoStateBehindItsState_keepsItsPositions() throws IOException {
         succeed("EAPPEND a A");
         assertThat(join("g", "LATEST")).isEqualTo(1);
@@ -274,7 +286,7 @@ class OwnStreamsTest {
         String file = directory.resolve("events.jsonl").toString();
         assertThat(run("export", "--users", "--output", file).exitCode()).isZero();
         stop();
-        start("other");
+        start(STORE, "other");
 
         CommandRun run = run("import", "--users", "--erase", "--unfinished=END", file);
 
