@@ -899,10 +899,6 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     }
 
     private Resize resizeNow(int nodeCount) throws IOException {
-        if (nodeCount < 2 || nodeCount > Terms.MAX_NODES) {
-            throw new IllegalArgumentException(
-                    "N must be 2 to %d and not %d".formatted(Terms.MAX_NODES, nodeCount));
-        }
         if (nodeCount < options.replicationFactor()) {
             throw new IllegalArgumentException(
                     "N must not be less than replication.factor, which is %d here"

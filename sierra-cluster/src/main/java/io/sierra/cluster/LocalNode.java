@@ -3,6 +3,7 @@ package io.sierra.cluster;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
@@ -210,6 +211,10 @@ public final class LocalNode implements Node {
 
     @Override
     public void resize(int nodeCount) throws IOException {
+        if (nodeCount < 2 || nodeCount > Terms.MAX_NODES) {
+            throw new IllegalArgumentException(
+                    "N must be 2 to %d and not %d".formatted(Terms.MAX_NODES, nodeCount));
+        }
         writers.resize(nodeCount);
     }
 

@@ -172,6 +172,18 @@ final class GrowingClusterTest {
     }
 
     @Test
+    void resize_ofALoneNode_advisesOnlyNumbersThatCanBe() throws IOException {
+        try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> node.resize(1))
+                    .withMessage("N must be 2 to 1024 and not 1");
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> node.resize(3))
+                    .withMessageEndingWith("--node-count 3");
+        }
+    }
+
+    @Test
     void resize_toWhatCannotBe_saysWhy() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, FEW)) {
             cluster.start(0);
