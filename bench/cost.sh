@@ -4,6 +4,7 @@
 # what TLS adds, and what the leader and a follower of three nodes pay for one.
 #
 #   bench/cost.sh
+#   MERGES=beside bench/cost.sh   # does not wait between the turns until indexes are merged
 #
 # Also: APPENDS (of a run), WARM_UP (appends before the first run), BENCH_DIR (the disk), SIERRADB (the launcher),
 # SIERRA_PORT, REDIS_PORT; the ports up to 12 above the first are used, too. Needs redis-server, redis-benchmark 7 and
@@ -17,9 +18,11 @@ warm_up=${WARM_UP:-700000}
 payload=$(printf '%0128d' 0)
 event=(EAPPEND stream:__rand_int__ UserCreated PAYLOAD "$payload")
 tls_port=$((sierra_port + 1))
+streams=10000
+streams_all_new=2000000000
 
 append() { # name, connections, pipelined requests, appends
-  local load=(-c "$2" -P "$3" -n "$4" -r 10000)
+  local load=(-c "$2" -P "$3" -n "$4" -r "$streams")
   case $1 in
     redis) measure "$redis_port" "${load[@]}" XADD stream:__rand_int__ '*' n UserCreated p "$payload" ;;
     tls) measure "$tls_port" --tls --cacert "$work/server.crt" "${load[@]}" "${event[@]}" ;;
@@ -66,6 +69,7 @@ take_turn() { # name, process, port
   append "$1" 50 16 $((appends * 2)) | cut -d ' ' -f 1 >>"$work/$1.piped"
   append "$1" 1 1 $((appends / 20)) | cut -d ' ' -f 2 >>"$work/$1.single"
   ping_beside_appends "$1" "$3"
+  streams=$streams_all_new record_cost "$1" "$1.new" "$2"
 }
 
 median_of() { [ -s "$work/$1" ] && median <"$work/$1" || echo -; }
@@ -125,7 +129,9 @@ echo
 echo "| | Redis | SierraDB | SierraDB/Redis |"
 echo "|---|---:|---:|---:|"
 row "processor time per append, 50 connections" cost " us"
+row "the same, if each begins a stream" new.cost " us"
 row "appends/s, 50 connections" rate ""
+row "the same, if each begins a stream" new.rate ""
 row "appends/s, 50 connections, \`-P 16\`" piped ""
 row "one append at a time, p50" single " ms"
 row "\`PING\` beside 8 connections that append, p99" ping " ms"

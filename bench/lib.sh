@@ -96,9 +96,10 @@ await_append() { # port
 }
 
 # Waits until servers have written and merged their indexes, which would be in the figures of the next turn. They
-# begin up to 20 s after the last new segment, and never rest for a second.
+# begin up to 20 s after the last new segment, and never rest for a second. With MERGES=beside nobody waits.
 await_merges() { # processes
   local pid before
+  [ "${MERGES:-awaited}" != beside ] || return 0
   sleep 21
   for pid; do
     before=

@@ -10,9 +10,11 @@
 #
 #   bench/peers.sh
 #   ROUNDS=1 SECONDS_EACH=2 NODES=3 bench/peers.sh   # only with three nodes
+#   MERGES=beside bench/peers.sh                     # does not wait between the turns until indexes are merged
 #
 # Also: BENCH_DIR (the disk), SIERRADB (the launcher), SIERRA_PORT; the ports up to 70 above it are used, too.
-# Needs redis-benchmark 7 and a JDK. `nats bench` sends the next 16 when the last 16 are answered.
+# Needs redis-benchmark 7 and a JDK. `nats bench` sends the next 16 when the last 16 are answered. Appends
+# that begin a stream are measured for the stores that redis-benchmark can ask.
 set -euo pipefail
 
 . "$(dirname "$0")/lib.sh"
@@ -21,6 +23,7 @@ rounds=${ROUNDS:-5}
 seconds=${SECONDS_EACH:-5}
 rust=$HOME/.cargo/bin/sierradb
 payload=$(printf '%0128d' 0)
+streams_all_new=2000000000
 nats_port=$((sierra_port + 20))
 umadb_port=$((sierra_port + 30))
 rust_port=$((sierra_port + 40))
@@ -132,7 +135,7 @@ start() { # store, nodes
   esac
 }
 
-rate() { # store, clients, appends under way of each, appends
+rate() { # store, clients, appends under way of each, appends, streams (10,000 if not given)
   local port=$sierra_port command=(EAPPEND s-__rand_int__ UserCreated PAYLOAD "$payload") kind=sync
   case $1 in
     client)
@@ -153,22 +156,23 @@ rate() { # store, clients, appends under way of each, appends
     redis) port=$redis_port command=(XADD s-__rand_int__ '*' type UserCreated payload "$payload") ;;
     rust) port=$rust_port ;;
   esac
-  measure "$port" -c "$2" -P "$3" -n "$4" -r 10000 "${command[@]}" | cut -d ' ' -f 1 | cut -d . -f 1
+  measure "$port" -c "$2" -P "$3" -n "$4" -r "${5:-10000}" "${command[@]}" | cut -d ' ' -f 1 | cut -d . -f 1
 }
 
 # Measures for about so many seconds, after a short look at how fast the store is.
 take_turn() { # nodes, store
-  local test clients under_way first result
-  for test in "50 1" "50 16" "1 1"; do
-    read -r clients under_way <<<"$test"
+  local test clients under_way streams first result
+  for test in "50 1" "50 16" "1 1" "50 16 $streams_all_new"; do
+    read -r clients under_way streams <<<"$test"
+    [ -z "$streams" ] || [[ $2 =~ ^(sierradb|redis|rust)$ ]] || continue
     if [ "$2" = client ]; then # a new JVM shows little in a short look
       first=$(tail -n 1 "$work/$1.sierradb.$clients.$under_way")
     else
-      first=$(rate "$2" "$clients" "$under_way" $((clients * under_way * 5 + 100))) || continue
+      first=$(rate "$2" "$clients" "$under_way" $((clients * under_way * 5 + 100)) "$streams") || continue
     fi
-    result=$(rate "$2" "$clients" "$under_way" $((first * seconds + clients * under_way))) || continue
-    echo "$result" >>"$work/$1.$2.$clients.$under_way"
-    echo "$1 nodes, $2, $clients clients, $under_way under way: $result/s" >&2
+    result=$(rate "$2" "$clients" "$under_way" $((first * seconds + clients * under_way)) "$streams") || continue
+    echo "$result" >>"$work/$1.$2.$clients.$under_way${streams:+.new}"
+    echo "$1 nodes, $2, $clients clients, $under_way under way${streams:+, new streams}: $result/s" >&2
   done
   [ "$2" != sierradb ] && [ "$2" != client ] || await_merges $(pgrep -f "$work/(alone|node)")
 }
@@ -184,7 +188,8 @@ measure_all() { # nodes, stores
   row="| appends/s, $([ "$nodes" = 1 ] && echo alone || echo three nodes) |"
   for store; do row+=" $(version_of "$store") |"; done
   printf '%s\n|---|%s\n' "$row" "$(printf -- '---:|%.0s' "$@")"
-  for test in "50 clients.50.1" "50 clients, 16 under way each.50.16" "one client.1.1"; do
+  for test in "50 clients.50.1" "50 clients, 16 under way each.50.16" \
+    "the same, each begins a stream.50.16.new" "one client.1.1"; do
     row="| ${test%%.*} |"
     for store; do
       name=$work/$nodes.$store.${test#*.}
