@@ -9,7 +9,8 @@ public enum Capability {
     CHECKS(Protocol.WITH_CHECKS, "ECHECK"),
     ERASURES(Protocol.WITH_CHECKS, "EERASE"),
     ERASE_STATUS(Protocol.WITH_CHECKS, "EERASED"),
-    SHOW(Protocol.WITH_SHOW, "the immediate effect of EERASE and ACL SETUSER on all nodes");
+    SHOW(Protocol.WITH_SHOW, "the immediate effect of EERASE and ACL SETUSER on all nodes"),
+    PREFIX_COUNTS(Protocol.WITH_PREFIX_COUNTS, "quick answers to ECOUNT PREFIX");
 
     private final int protocol;
     private final String title;

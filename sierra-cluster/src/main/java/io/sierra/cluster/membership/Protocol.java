@@ -17,6 +17,7 @@ import java.util.Set;
  *       5 nodes propose a feature before they use it, and tell their addresses for TLS
  *         replies to erasures and to changes of users wait for all nodes
  *         nodes search for a text on behalf of others
+ *         nodes count the streams with a prefix on behalf of others
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
@@ -51,6 +52,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version in which a node can have the others show a partition up to an end. */
     static final int WITH_SHOW = 5;
+
+    /** First version in which nodes count the streams with a prefix on behalf of others. */
+    static final int WITH_PREFIX_COUNTS = 5;
 
     /** First version in which nodes tell their addresses for TLS. */
     static final int WITH_TLS_ADDRESS = 5;

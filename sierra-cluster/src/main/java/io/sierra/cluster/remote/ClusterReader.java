@@ -320,18 +320,32 @@ final class ClusterReader implements EventReader {
         return StreamPage.merge(pages, count);
     }
 
-    /** Counts each partition on one node, even if others have a copy of it. */
+    /** Goes through the streams with a prefix only where the stores cannot tell their sums. */
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
-        if (prefix.length > 0) {
+        if (prefix.length == 0) {
+            return addUp(prefix, by, watermarks, asked -> new Question.CountEvents(asked, by));
+        }
+        if (by != EventGrouping.NONE) {
             return EventReader.super.countEvents(prefix, by, watermarks);
         }
+        try {
+            return addUp(prefix, by, watermarks, asked -> new Question.CountPrefix(asked, prefix));
+        } catch (OlderReleaseException _) {
+            return EventReader.super.countEvents(prefix, by, watermarks);
+        }
+    }
+
+    /** Counts each partition on one node, even if others have a copy of it. */
+    private EventCounts addUp(
+            byte[] prefix, EventGrouping by, long[] watermarks, OtherNodes.Search question)
+            throws IOException {
         long[] here = watermarks.clone();
         List<Question.Part> elsewhere = takeElsewhere(here);
         EventTally tally = new EventTally();
         if (!elsewhere.isEmpty()) {
-            listElsewhere(elsewhere, asked -> new Question.CountEvents(asked, by))
+            listElsewhere(elsewhere, question)
                     .forEach(counts -> tally.add(EventCountsCodec.read(counts)));
         }
         tally.add(store.countEvents(prefix, by, here));

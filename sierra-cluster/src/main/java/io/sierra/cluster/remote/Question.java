@@ -27,6 +27,7 @@ sealed interface Question {
     int COUNT_EVENTS = 9;
     int ERASURES = 10;
     int SHOW = 15;
+    int COUNT_PREFIX = 16;
 
     /**
      * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text. They have their own
@@ -119,6 +120,15 @@ sealed interface Question {
     /** Number of events; the answer is as {@link EventCountsCodec} writes it. */
     record CountEvents(List<Part> parts, EventGrouping by) implements Question {}
 
+    /** Number of streams with a prefix, and of their events; answered like {@link CountEvents}. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record CountPrefix(List<Part> parts, byte[] prefix) implements Question {
+        @Override
+        public Capability needs() {
+            return Capability.PREFIX_COUNTS;
+        }
+    }
+
     /**
      * How far a node has carried out the erasures in its partitions; the answer is as {@link
      * EraseStatusCodec} writes it.
@@ -188,6 +198,8 @@ sealed interface Question {
             }
             case CountEvents count ->
                     write(out.code(COUNT_EVENTS).text(count.by.name()), count.parts);
+            case CountPrefix count ->
+                    write(out.code(COUNT_PREFIX).bytes(count.prefix), count.parts);
             case Erasures(var parts, var streamId) ->
                     write(
                             out.code(ERASURES)
@@ -260,6 +272,10 @@ sealed interface Question {
             case COUNT_EVENTS -> {
                 EventGrouping by = EventGrouping.valueOf(in.text());
                 yield new CountEvents(parts(in), by);
+            }
+            case COUNT_PREFIX -> {
+                byte[] prefix = in.bytes();
+                yield new CountPrefix(parts(in), prefix);
             }
             case ERASURES -> {
                 byte[] streamId = in.bytes();

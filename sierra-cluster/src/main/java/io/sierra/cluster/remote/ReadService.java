@@ -6,6 +6,7 @@ import io.sierra.cluster.remote.RemotePartitions.ShowHere;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.Sender;
+import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.EraseStatus;
@@ -253,7 +254,10 @@ final class ReadService implements AutoCloseable {
             case Question.FindStream find ->
                     asNumber(store.hasStream(find.streamId(), endsOf(find.parts())));
             case Question.ListStreams list -> listStreams(list, out);
-            case Question.CountEvents count -> countEvents(count, out);
+            case Question.CountEvents count ->
+                    countEvents(NO_PREFIX, count.by(), count.parts(), out);
+            case Question.CountPrefix count ->
+                    countEvents(count.prefix(), EventGrouping.NONE, count.parts(), out);
             case Question.Show(Question.Part part) -> {
                 show.upTo(part.partitionId(), part.end());
                 yield 0;
@@ -286,10 +290,11 @@ final class ReadService implements AutoCloseable {
     }
 
     /** Writes counts; returns the same as {@link #listStreams}. */
-    private long countEvents(Question.CountEvents count, MessageWriter out) throws IOException {
+    private long countEvents(
+            byte[] prefix, EventGrouping by, List<Question.Part> parts, MessageWriter out)
+            throws IOException {
         try {
-            EventCountsCodec.write(
-                    store.countEvents(NO_PREFIX, count.by(), endsOf(count.parts())), out);
+            EventCountsCodec.write(store.countEvents(prefix, by, endsOf(parts)), out);
             return 0;
         } catch (ListIncompleteException e) {
             return -Math.max(1, e.segmentsLeft());

@@ -33,7 +33,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -57,6 +59,7 @@ final class RemotePartitionsTest {
     private final List<RemotePartitions> nodes = new ArrayList<>();
     private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
     private final AtomicInteger questions = new AtomicInteger();
+    private final List<Question> sent = new CopyOnWriteArrayList<>();
     private int partitionId;
     private volatile boolean areOld;
     private final List<EventId> ids = new ArrayList<>();
@@ -110,6 +113,11 @@ final class RemotePartitionsTest {
         }
         if (from == 0) {
             questions.incrementAndGet();
+            MessageReader in = new MessageReader(message);
+            if (in.code() == MessageKinds.READ) {
+                var _ = in.int64();
+                sent.add(Question.read(in));
+            }
         }
         nodes.get(to).onMessage(from, from > 0 && areOld ? unknownQuestion(message) : message);
         return true;
@@ -286,10 +294,13 @@ final class RemotePartitionsTest {
     }
 
     private EventCounts countEvents(String prefix) throws IOException {
+        return countEvents(prefix, EventGrouping.NAME);
+    }
+
+    private EventCounts countEvents(String prefix, EventGrouping by) throws IOException {
         long[] watermarks = new long[OPTIONS.partitioning().partitionCount()];
         watermarks[partitionId] = EVENTS;
-        return reader().countEvents(
-                        prefix.getBytes(StandardCharsets.UTF_8), EventGrouping.NAME, watermarks);
+        return reader().countEvents(prefix.getBytes(StandardCharsets.UTF_8), by, watermarks);
     }
 
     @Test
@@ -300,6 +311,25 @@ final class RemotePartitionsTest {
         assertThat(counts.groups().values()).containsExactly((long) EVENTS);
         assertThat(countEvents(STREAM.toString())).isEqualTo(counts);
         assertThat(countEvents("nosuch").events()).isZero();
+    }
+
+    @Test
+    void countEvents_withAPrefix_asksForTheSums() throws IOException {
+        assertThat(countEvents("s", EventGrouping.NONE))
+                .isEqualTo(new EventCounts(1, EVENTS, new TreeMap<>()));
+        assertThat(countEvents("t", EventGrouping.NONE).streams()).isZero();
+        assertThat(sent).hasSize(2).hasOnlyElementsOfType(Question.CountPrefix.class);
+    }
+
+    @Test
+    void countEvents_withAPrefixAtNodesOfAnOlderRelease_asksForTheStreams() throws IOException {
+        Release older = new Release("0.0.7", Protocol.WITH_CHECKS);
+        nodes.getFirst().releases().onHello(1, older);
+        nodes.getFirst().releases().onHello(2, older);
+
+        assertThat(countEvents("s", EventGrouping.NONE))
+                .isEqualTo(new EventCounts(1, EVENTS, new TreeMap<>()));
+        assertThat(sent).hasOnlyElementsOfType(Question.ListStreams.class);
     }
 
     @Test

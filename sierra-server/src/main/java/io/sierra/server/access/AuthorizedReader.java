@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import java.util.Arrays;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.event.EventSelection;
@@ -184,7 +185,7 @@ public final class AuthorizedReader implements EventReader {
 
     /**
      * Subtracts the server's own streams from the total if the user may see all others. Otherwise
-     * the streams are counted one by one.
+     * the streams are counted one by one, and so are those with a prefix whose events are grouped.
      */
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
@@ -192,14 +193,17 @@ public final class AuthorizedReader implements EventReader {
         if (!Thread.currentThread().isVirtual()) {
             throw new ElsewhereException(); // the check of many streams may take long
         }
-        if (prefix.length > 0 || !user.seesEveryStream()) {
+        if ((prefix.length > 0 && by != EventGrouping.NONE) || !user.seesEveryStream()) {
             return EventReader.super.countEvents(prefix, by, watermarks);
         }
         byte[] hidden = StoredUsers.STREAM.utf8();
         EventTally tally = new EventTally();
         tally.add(reader.countEvents(prefix, by, watermarks));
-        tally.subtract(reader.countEvents(hidden, by, watermarks));
-        tally.add(EventReader.super.countEvents(hidden, by, watermarks)); // others with this prefix
+        if (prefix.length <= hidden.length
+                && Arrays.equals(prefix, 0, prefix.length, hidden, 0, prefix.length)) {
+            tally.subtract(reader.countEvents(hidden, by, watermarks));
+            tally.add(EventReader.super.countEvents(hidden, by, watermarks)); // that begin like it
+        }
         return tally.counts();
     }
 

@@ -106,6 +106,20 @@ class EventCountTest extends ServedTest<RealServer> {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"order-, 2, 3", "$, 2, 2", "$u, 1, 1", "$users, 1, 1", "$users-, 1, 1", "$usersx, 0, 0"})
+    void prefix_forAUserWhoSeesAllOthers_leavesOutTheStreamOfUsers(String prefix, int streams, int events) throws IOException {
+        client.call("ACL", "SETUSER", "bob", "on", "nopass", "%R~*", "+@read");
+        append("EAPPEND $users E");
+        append("EAPPEND $users-by-country E");
+        append("EAPPEND $other E");
+        try (RespClient user = server.connect()) {
+            assertThat(user.call("AUTH", "bob", "")).isEqualTo("+OK\r\n");
+            assertThat(call(user, "ECOUNT PREFIX " + prefix))
+                    .isEqualTo("*4 streams :%d events :%d".formatted(streams, events));
+        }
+    }
+
     @Test
     void inTransaction_theSizeIsThatBehindItsEvents() throws IOException {
         client.call("MULTI");

@@ -31,7 +31,7 @@ final class StreamByStream {
 
     EventCounts count(byte[] prefix, EventGrouping by) throws IOException {
         if (by != EventGrouping.NONE) {
-            long events = count(prefix, EventGrouping.NONE).events();
+            long events = reader.countEvents(prefix, EventGrouping.NONE, watermarks).events();
             if (events > MAX_READ) {
                 throw new CountRefusedException(
                         "the events of these streams have to be read, %d at most, and there are %d"
