@@ -12,24 +12,26 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventTally;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Counts refused because they would cost too much. */
 final class CountRefusalTest {
     /** A stream of the given length, whose events must not be read. */
-    private record LongStream(long events) implements EventReader {
+    private record LongStream(long events, boolean hasEndlessList) implements EventReader {
         @Override
         public StreamPage listStreams(StreamRange range, int count, long[] watermarks) {
             StreamId id = StreamId.of("s");
             return new StreamPage(
                     List.of(new ListedStream(id, id.defaultPartitionKey(), 0, events - 1, 0)),
-                    Optional.empty());
+                    hasEndlessList ? Optional.of(id) : Optional.empty());
         }
 
         @Override
@@ -71,7 +73,7 @@ final class CountRefusalTest {
 
     @Test
     void countEvents_tooManyToRead_saysHowManyThereAre() throws IOException {
-        LongStream reader = new LongStream(1_000_001);
+        LongStream reader = new LongStream(1_000_001, /* hasEndlessList= */ false);
         byte[] prefix = NewEvents.utf8("s");
         long[] ends = {reader.events};
 
@@ -80,6 +82,23 @@ final class CountRefusalTest {
         assertThatThrownBy(() -> reader.countEvents(prefix, EventGrouping.NAME, ends))
                 .isInstanceOf(CountRefusedException.class)
                 .hasMessageContaining("1000000 at most, and there are 1000001");
+    }
+
+    @Test
+    void countEvents_abandoned_endsBehindThatPage() {
+        LongStream reader = new LongStream(1, /* hasEndlessList= */ true);
+        AtomicInteger pages = new AtomicInteger();
+
+        LongRead.run(
+                () -> pages.incrementAndGet() >= 3,
+                () ->
+                        assertThatThrownBy(() ->
+                                        reader.countEvents(
+                                                NewEvents.utf8("s"),
+                                                EventGrouping.NONE,
+                                                new long[] {1}))
+                                .isInstanceOf(LongRead.AbandonedException.class));
+        assertThat(pages).hasValue(3);
     }
 
     @Test

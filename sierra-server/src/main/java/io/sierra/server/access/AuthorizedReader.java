@@ -1,6 +1,5 @@
 package io.sierra.server.access;
 
-import java.util.Arrays;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.event.EventSelection;
@@ -14,6 +13,7 @@ import io.sierra.storage.read.EventTally;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.ReadHint;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
@@ -21,6 +21,7 @@ import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -165,6 +166,9 @@ public final class AuthorizedReader implements EventReader {
             StreamRange rest = new StreamRange(prefix, range.after());
             boolean hasMore = true;
             while (hasMore && found.size() <= count) {
+                if (pages > 0) {
+                    LongRead.requireWanted();
+                }
                 StreamPage page =
                         reader.listStreams(rest, Math.max(count + 1, MIN_LISTED), watermarks);
                 page.streams().stream()
@@ -219,19 +223,20 @@ public final class AuthorizedReader implements EventReader {
     private final class Scan {
         private final StreamNameBuffer name = new StreamNameBuffer();
         private final EventVisitor visitor;
-        private final long patience;
+        private final boolean hasOwnThread = Thread.currentThread().isVirtual();
+        private boolean hasGivenUp;
         private long missing;
         private long hiddenInRow;
 
         Scan(long count, EventVisitor visitor) {
             this.missing = count;
             this.visitor = visitor;
-            this.patience = Thread.currentThread().isVirtual() ? Long.MAX_VALUE : PATIENCE_EVENTS;
         }
 
         /** Throws if the scan has given up. */
-        void requireEnd() throws ElsewhereException {
-            if (hiddenInRow == patience) {
+        void requireEnd() throws IOException {
+            if (hasGivenUp) {
+                LongRead.requireWanted();
                 throw new ElsewhereException();
             }
         }
@@ -239,7 +244,9 @@ public final class AuthorizedReader implements EventReader {
         boolean onEvent(EventView event) {
             if (!name.isSeenBy(user, event)) {
                 hiddenInRow++;
-                return hiddenInRow < patience;
+                hasGivenUp =
+                        hiddenInRow >= PATIENCE_EVENTS && (!hasOwnThread || LongRead.isAbandoned());
+                return !hasGivenUp;
             }
             hiddenInRow = 0;
             boolean goesOn = visitor.onEvent(event);

@@ -23,6 +23,7 @@ import io.sierra.server.resp.ProtocolException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -80,6 +81,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Whether the client sends no more; the connection closes when all is answered. */
     private boolean inputEnded;
+
+    /** Whether the client has closed or only sends no more: TCP does not tell which. */
+    @Published private volatile boolean hasClientLeft;
 
     private boolean closed;
     private boolean takingIn;
@@ -412,6 +416,11 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         channel.close();
     }
 
+    /** Whether long reads should end. Any thread. */
+    boolean hasClientLeft() {
+        return hasClientLeft;
+    }
+
     /** Answers what has been taken in and closes. Called by any thread. */
     void shutDownSoon() {
         channel.eventLoop().execute(this::shutDown);
@@ -461,6 +470,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
             inputEnded = true;
+            hasClientLeft = true;
             handler.endWait();
             resume();
         }
@@ -469,6 +479,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
         closed = true;
+        hasClientLeft = true;
         closing = true;
         memory.release();
         handler.end(null);

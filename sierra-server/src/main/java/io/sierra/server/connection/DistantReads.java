@@ -1,5 +1,6 @@
 package io.sierra.server.connection;
 
+import io.sierra.storage.read.LongRead;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +30,10 @@ final class DistantReads {
     /** Carries a read out, or refuses it; its connection is told in either case. */
     void submit(PendingRead read) {
         if (places.tryAcquire()) {
-            Thread.ofVirtual().name("sierra-distant-read").start(() -> execute(read));
+            Thread.ofVirtual()
+                    .name("sierra-distant-read")
+                    .start(() ->
+                            LongRead.run(read.connection()::hasClientLeft, () -> execute(read)));
         } else {
             ReaderPool.refuse(read);
         }

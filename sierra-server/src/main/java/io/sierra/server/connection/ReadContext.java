@@ -5,7 +5,9 @@ import io.sierra.cluster.Node;
 import io.sierra.server.resp.Frames;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.ReadHint;
+import java.io.IOException;
 
 /**
  * Everything that one read may use while it is answered.
@@ -40,13 +42,18 @@ public record ReadContext(
     }
 
     /**
-     * Moves a long read to a thread of its own, where it begins again.
+     * Moves a long read to a thread of its own, where it begins again, and ends it there when its
+     * client has gone.
      *
      * @param parts of the read so far
      */
-    public static void requirePatience(int parts) throws ElsewhereException {
-        if (parts > PATIENCE_PARTS && !Thread.currentThread().isVirtual()) {
+    public static void requirePatience(int parts) throws IOException {
+        if (parts <= PATIENCE_PARTS) {
+            return;
+        }
+        if (!Thread.currentThread().isVirtual()) {
             throw new ElsewhereException();
         }
+        LongRead.requireWanted();
     }
 }

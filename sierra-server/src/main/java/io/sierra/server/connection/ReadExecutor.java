@@ -13,6 +13,7 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.ReadAhead;
@@ -93,6 +94,9 @@ final class ReadExecutor {
         } catch (RefusedException e) {
             release(out);
             read.fail(e.text());
+        } catch (LongRead.AbandonedException e) {
+            release(out);
+            read.fail("ERR " + e.getMessage());
         } catch (IOException | RuntimeException | Error e) {
             // Catches an Error, too: whatever a read meets, its client gets an answer.
             release(out);

@@ -107,8 +107,16 @@ class EventCountTest extends ServedTest<RealServer> {
     }
 
     @ParameterizedTest
-    @CsvSource({"order-, 2, 3", "$, 2, 2", "$u, 1, 1", "$users, 1, 1", "$users-, 1, 1", "$usersx, 0, 0"})
-    void prefix_forAUserWhoSeesAllOthers_leavesOutTheStreamOfUsers(String prefix, int streams, int events) throws IOException {
+    @CsvSource({
+        "order-, 2, 3",
+        "$, 2, 2",
+        "$u, 1, 1",
+        "$users, 1, 1",
+        "$users-, 1, 1",
+        "$usersx, 0, 0"
+    })
+    void prefix_forAUserWhoSeesAllOthers_leavesOutTheStreamOfUsers(
+            String prefix, int streams, int events) throws IOException {
         client.call("ACL", "SETUSER", "bob", "on", "nopass", "%R~*", "+@read");
         append("EAPPEND $users E");
         append("EAPPEND $users-by-country E");
@@ -118,6 +126,26 @@ class EventCountTest extends ServedTest<RealServer> {
             assertThat(call(user, "ECOUNT PREFIX " + prefix))
                     .isEqualTo("*4 streams :%d events :%d".formatted(streams, events));
         }
+    }
+
+    @Test
+    void shortCount_ofAClientThatSendsNoMore_isAnswered() throws IOException {
+        client.send("ECOUNT", "PREFIX", "order-", "BY", "NAME");
+        client.endOutput();
+        assertThat(client.readToEnd()).startsWith("*6\r\n");
+    }
+
+    @Test
+    void longCount_ofAClientThatSendsNoMore_ends() throws IOException {
+        for (int i = 0; i < 40; i++) {
+            client.call(("EMAPPEND " + KEY + " long E".repeat(500)).split(" "));
+        }
+        assertThat(call(client, "ECOUNT PREFIX long BY NAME")).endsWith("names *2 E :20000");
+
+        // So many that some are under way when the end of the input is seen.
+        client.sendRaw(RespClient.request("ECOUNT", "PREFIX", "long", "BY", "NAME").repeat(50));
+        client.endOutput();
+        assertThat(client.readToEnd()).contains("-ERR a long read ends when its client closes");
     }
 
     @Test

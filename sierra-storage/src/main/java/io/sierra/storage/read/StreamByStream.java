@@ -14,10 +14,14 @@ final class StreamByStream {
     /** Most events that are read to be grouped. */
     private static final long MAX_READ = 1_000_000;
 
+    /** Events that are read even for a client that has closed its side: it may still listen. */
+    private static final long ALWAYS_READ = 1_000;
+
     private static final byte[] NOTHING = {};
 
     private final EventReader reader;
     private final long[] watermarks;
+    private long eventsRead;
 
     /**
      * Counts what this reader shows.
@@ -48,14 +52,17 @@ final class StreamByStream {
                 tally.add(1, by == EventGrouping.NONE ? events : read(stream, by, tally));
             }
             hasMore = page.hasMore();
-            rest = hasMore ? rest.after(page.goesOnAfter().orElseThrow().utf8()) : rest;
+            if (hasMore) {
+                LongRead.requireWanted();
+                rest = rest.after(page.goesOnAfter().orElseThrow().utf8());
+            }
         }
         return tally.counts();
     }
 
     /** Groups the events of a stream; returns their number. */
     private long read(ListedStream stream, EventGrouping by, EventTally tally) throws IOException {
-        long[] count = {0};
+        long before = eventsRead;
         var _ =
                 reader.scanStream(
                         stream.streamId(),
@@ -65,11 +72,14 @@ final class StreamByStream {
                         Long.MAX_VALUE,
                         watermarks[stream.partitionId()],
                         event -> {
-                            count[0]++;
+                            eventsRead++;
                             add(event, by, tally);
-                            return true;
+                            return eventsRead <= ALWAYS_READ || !LongRead.isAbandoned();
                         });
-        return count[0];
+        if (eventsRead > ALWAYS_READ) {
+            LongRead.requireWanted();
+        }
+        return eventsRead - before;
     }
 
     private static void add(EventView event, EventGrouping by, EventTally tally) {
