@@ -40,8 +40,6 @@ final class DeadEntries {
         static final Found NOTHING = new Found(Set.of(), Set.of());
     }
 
-    private DeadEntries() {}
-
     /**
      * Finds these entries.
      *
@@ -67,7 +65,8 @@ final class DeadEntries {
         return entries.endAt(end);
     }
 
-    private void follow(FrameReader frame) {
+    /** Takes the next frame of the segment. */
+    void follow(FrameReader frame) {
         switch (frame.kind()) {
             case CHECKPOINT ->
                     frame.checkpoint()
@@ -83,6 +82,8 @@ final class DeadEntries {
                 if (log.misfitOf(frame) == null) {
                     ofLog.add(frame.fileOffset());
                     log.take(UnconfirmedEntry.of(frame), frame.digest());
+                    // A segment may have a million entries: only the undecided ones are kept.
+                    log.confirmBelow(frame.watermark(), entry -> ofLog.remove(entry.fileOffset()));
                 } else {
                     log.jumpBehind(UnconfirmedEntry.of(frame), frame.digest());
                     ofLog.clear(); // entries are lost, so nothing proves what is dead
@@ -91,6 +92,11 @@ final class DeadEntries {
             }
             case DURABLE_END, FILLER, REPLICAS -> {}
         }
+    }
+
+    /** Number of the entries that are kept in memory: they are dead, or may be. */
+    int keptCount() {
+        return offsets.values().stream().mapToInt(Set::size).sum();
     }
 
     private LogFollower<UnconfirmedEntry> logOf(int partitionId) {

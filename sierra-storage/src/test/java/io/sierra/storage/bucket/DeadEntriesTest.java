@@ -1,0 +1,56 @@
+package io.sierra.storage.bucket;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.segment.FrameReader.Verdict;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+final class DeadEntriesTest {
+    @Test
+    void follow_entriesThatLaterFramesCallConfirmed_keepsNoneOfThem() throws IOException {
+        MemoryDevice disk = new MemoryDevice();
+        byte[] text = {'E'};
+        NewEvent event =
+                new NewEvent(
+                        StreamId.of("s"),
+                        text,
+                        null,
+                        new ExpectedVersion.Any(),
+                        NewEvent.NOW,
+                        text,
+                        text);
+        try (EventStore store =
+                EventStore.open(
+                        disk,
+                        StoreOptions.defaults()
+                                .withPartitioning(1, 1)
+                                .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES))) {
+            for (int i = 0; i < 100; i++) {
+                store.append(event);
+            }
+            SegmentId segment = new SegmentId(0, 0, SegmentId.saltOf(store.meta().storeId()));
+            DeadEntries entries = new DeadEntries();
+
+            try (FrameSearch search =
+                    new FrameSearch(segment, disk.openForReading(segment.dataFile()))) {
+                long at = SegmentHeader.LENGTH_BYTES;
+                while (search.look(at) == Verdict.VALID) {
+                    entries.follow(search.frame());
+                    at = search.frame().nextFileOffset();
+                }
+            }
+
+            assertThat(entries.keptCount()).as("the last one").isEqualTo(1);
+        }
+    }
+}
