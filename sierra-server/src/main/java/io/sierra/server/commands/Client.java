@@ -377,6 +377,11 @@ public final class Client implements RequestHandler {
     }
 
     @Override
+    public boolean isWorking() {
+        return async.isPending();
+    }
+
+    @Override
     public boolean dropRequest() {
         boolean had = keepsRequest();
         parked = null;

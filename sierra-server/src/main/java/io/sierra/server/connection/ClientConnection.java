@@ -79,6 +79,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Whether no further request is taken; the connection closes after the last reply. */
     private boolean closing;
 
+    /** Whether the server stops. */
+    private boolean shuttingDown;
+
     /** Whether the client sends no more; the connection closes when all is answered. */
     private boolean inputEnded;
 
@@ -428,10 +431,18 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     private void shutDown() {
         if (!closed) {
+            shuttingDown = true;
+            endIfShuttingDown();
+            resume();
+        }
+    }
+
+    /** Waits for work on another thread: the refusal would say that nothing was done. */
+    private void endIfShuttingDown() {
+        if (shuttingDown && !handler.isWorking()) {
             closing = true;
             handler.end(new Failure.ShuttingDown());
             replies.release();
-            resume();
         }
     }
 
@@ -558,6 +569,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private boolean takeRequest() throws ProtocolException {
         if (handler.isWaiting()) {
             boolean went = handler.retry();
+            endIfShuttingDown();
             endRequest();
             return went;
         }

@@ -23,6 +23,9 @@ public interface RequestHandler {
     /** Whether a request is kept that has no reply in line yet. */
     boolean keepsRequest();
 
+    /** Whether another thread works on such a request, which may have an effect by now. */
+    boolean isWorking();
+
     /** Forgets such a request; returns whether there was one. */
     boolean dropRequest();
 

@@ -101,6 +101,27 @@ class ConnectionsTest {
     }
 
     @Test
+    void close_erasureUnderWay_getsItsAnswerAndNothingBehindItIsTaken() throws Exception {
+        try (TestServer server = new TestServer(settings -> settings.eventLoops = 1);
+                RespClient client = server.connect();
+                RespClient idle = server.connect()) {
+            assertThat(idle.call("EAPPEND", "s", "E")).startsWith("*12\r\n");
+            server.node.appendGate.close();
+            client.sendRaw(
+                    RespClient.request("EERASE", "s", "-", "+") + RespClient.request("PING"));
+            while (server.node.appendGate.waiting() == 0) {
+                Thread.onSpinWait();
+            }
+            Thread closing = Thread.ofPlatform().start(server::shutDown);
+            assertThat(idle.readToEnd()).as("connections are being ended, in order").isEmpty();
+            server.node.appendGate.open();
+
+            assertThat(client.readToEnd()).startsWith("*14\r\n").doesNotContain("PONG");
+            closing.join();
+        }
+    }
+
+    @Test
     void start_addressInUse_saysWhich() throws IOException {
         try (TestServer server = new TestServer()) {
             assertThatThrownBy(() -> new TestServer(s -> s.address = server.address()))
