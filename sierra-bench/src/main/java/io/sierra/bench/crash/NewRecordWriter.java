@@ -89,6 +89,8 @@ final class NewRecordWriter implements ClusterUnderTest.Client {
         }
         boolean isAll = random.nextBoolean();
         long last = isAll ? length - 1 : random.nextLong(length);
+        int node = client.node();
+        boolean wasOld = mix.isOld(node);
         RespValue reply =
                 call(
                         NewRecord.ERASURE,
@@ -108,9 +110,14 @@ final class NewRecordWriter implements ClusterUnderTest.Client {
                     last,
                     answer);
             erased.onAnswer(stream, answer);
-        } else if (isRefusal(reply)) {
+        } else if (isRefusal(reply) && !(isStop(reply) && (wasOld || mix.isOld(node)))) {
             erased.onRefusal(stream);
         }
+    }
+
+    /** Whether a node has stopped. f8244ad8 says so also of an erasure that it goes on with. */
+    private static boolean isStop(@Nullable RespValue reply) {
+        return reply instanceof Failed failed && failed.code().equals("ACTORSTOPPED");
     }
 
     private void appendWithLongId(UUID key) throws IOException, InterruptedException {
