@@ -261,6 +261,48 @@ final class ReplicatedLogsTest {
         assertThat(follower.payloads()).hasSameSizeAs(all);
     }
 
+    /** Searches until the entry is at hand; returns the number of steps. */
+    private static int search(Replica replica, long logIndex) {
+        int steps = 0;
+        for (; !replica.logs().isAtHand(PARTITION, logIndex); steps++) {
+            assertThat(replica.logs().isSearching()).isTrue();
+            replica.logs().search();
+        }
+        return steps;
+    }
+
+    @Test
+    void isAtHand_entryOfASealedSegment_afterASearchInSteps() throws IOException {
+        while (leader.bucket().status().segments() < 3) {
+            leader.append("x".repeat(1_000));
+            leader.confirmAll();
+        }
+        assertThat(search(leader, 1)).isBetween(7, 9);
+        assertThat(leader.logs().isSearching()).isFalse();
+        assertThat(search(leader, 2)).isZero();
+        assertThat(leader.logs().read(PARTITION, 2, 0))
+                .extracting(EncodedEntry::logIndex)
+                .containsExactly(2L);
+    }
+
+    @Test
+    void isAtHand_entryThatALaterFrameReplaces_onlyWhenThatIsFound() throws IOException {
+        follower.append("wrong");
+        for (int i = 0; i < 80; i++) {
+            follower.append(/* partitionId= */ 0, "x".repeat(1_000));
+            follower.confirmAll(/* partitionId= */ 0);
+        }
+        leader.logs().add(PARTITION, FrameKind.TERM_START, LATER_TERM, new byte[0]);
+        leader.confirmAll();
+        assertThat(follower.logs().append(leader.logs().read(PARTITION, 1, 0).getFirst())).isTrue();
+        follower.confirmAll();
+
+        assertThat(search(follower, 1)).isGreaterThan(3);
+        assertThat(follower.logs().read(PARTITION, 1, 0))
+                .extracting(EncodedEntry::term)
+                .containsExactly(LATER_TERM);
+    }
+
     @Test
     void read_behindTheEnd_givesNothing() throws IOException {
         leader.append("only");

@@ -85,6 +85,11 @@ public final class PartitionReplica {
     /** Earliest time at which a leader that is to leave tries to hand over again. */
     private long nextLeave = NEVER;
 
+    /** Request of a candidate for entries that the log still searches. */
+    private @Nullable WaitingFetch waitingFetch;
+
+    private record WaitingFetch(Member from, Message.Fetch fetch) {}
+
     private int yields;
     private boolean isDiskFailed;
 
@@ -588,6 +593,10 @@ public final class PartitionReplica {
         if (fetch.term() != promised || !(role instanceof Role.Follower)) {
             return;
         }
+        if (!isAtHandBehind(fetch.from())) {
+            waitingFetch = new WaitingFetch(from, fetch); // A10: as if it came later
+            return;
+        }
         List<ReplicaLog.Entry> entries = log.entriesFrom(fetch.from() + 1);
         LogPoint previous = new LogPoint(log.termAt(fetch.from()), fetch.from());
         boolean isLast = fetch.from() + entries.size() >= log.end().index();
@@ -841,6 +850,10 @@ public final class PartitionReplica {
     /** Sends new entries, watermarks and heartbeats to the members. */
     public void flush(long nowMillis) {
         now = nowMillis;
+        if (waitingFetch instanceof WaitingFetch(Member from, Message.Fetch fetch)) {
+            waitingFetch = null;
+            onFetch(from, fetch);
+        }
         if (!(role instanceof Leadership leading)) {
             return;
         }
@@ -862,7 +875,13 @@ public final class PartitionReplica {
         return progress.next <= log.end().index()
                 && !progress.isWindowFull()
                 && now >= progress.restsUntil
-                && isHeard(progress);
+                && isHeard(progress)
+                && isAtHandBehind(progress.next - 1);
+    }
+
+    /** Whether a message with the entries after this one can be made without a long search. */
+    private boolean isAtHandBehind(long previous) {
+        return log.isTermAtHand(previous) && log.isAtHand(previous + 1);
     }
 
     private boolean isHeard(Leadership.Progress progress) {
@@ -882,9 +901,11 @@ public final class PartitionReplica {
     }
 
     private void sendOnce(Leadership leading, Leadership.Progress progress) {
-        long previous = progress.next - 1;
         List<ReplicaLog.Entry> entries =
                 mayTakeEntries(progress) ? log.entriesFrom(progress.next) : List.of();
+        // A10: the beginning fits every log, and neither confirms nor acknowledges anything.
+        long previous =
+                !entries.isEmpty() || log.isTermAtHand(progress.next - 1) ? progress.next - 1 : 0;
         progress.ask(leading.round.number(), now);
         progress.sent(entries);
         if (!entries.isEmpty() && isJoining(leading, progress.member)) {

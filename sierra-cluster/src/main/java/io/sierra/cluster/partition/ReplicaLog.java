@@ -30,6 +30,15 @@ public interface ReplicaLog {
     long knownTermAt(long index);
 
     /**
+     * Whether {@link #entriesFrom} this index needs no long search. If it does, the log searches
+     * meanwhile, and the replica is flushed afterwards.
+     */
+    boolean isAtHand(long index);
+
+    /** The same for {@link #termAt}. */
+    boolean isTermAtHand(long index);
+
+    /**
      * Some entries from this index on, as many as fit into a message. None if they cannot be read.
      */
     List<Entry> entriesFrom(long index);

@@ -429,13 +429,29 @@ public final class ReplicaAgent implements Runnable {
             tick();
         }
         for (OwnedBucket owned : buckets) {
+            search(owned);
             if (!owned.touched.isEmpty()) {
                 work += settle(owned);
             }
+            work += isSearching(owned) ? 1 : 0;
         }
         outgoing.flush();
         sinks.flush();
         return work;
+    }
+
+    private static boolean isSearching(OwnedBucket owned) {
+        return !owned.replicas.isEmpty() && owned.bucket.store().replicatedLogs().isSearching();
+    }
+
+    /** Goes on with the search for entries that others lack; at its end the replicas send them. */
+    private void search(OwnedBucket owned) {
+        if (isSearching(owned)) {
+            owned.bucket.store().replicatedLogs().search();
+            if (!isSearching(owned)) {
+                owned.replicas.forEach(this::touch);
+            }
+        }
     }
 
     private void tick() {

@@ -70,6 +70,8 @@ final class StoredLog implements ReplicaLog {
         this.configuration = decodeConfiguration();
         this.end = new LogPoint(logs.lastTerm(partitionId), store.lastLogIndex(partitionId));
         terms.note(store.confirmedLogIndex(partitionId), logs.confirmedTerm(partitionId));
+        logs.unconfirmed(partitionId)
+                .forEach(entry -> terms.note(entry.lastLogIndex(), entry.term()));
         terms.note(end.index(), end.term());
     }
 
@@ -98,6 +100,26 @@ final class StoredLog implements ReplicaLog {
         }
         List<EncodedEntry> read = read(index, /* maxBytes= */ 0);
         return read.isEmpty() ? UNKNOWN_TERM : read.getFirst().term();
+    }
+
+    @Override
+    public boolean isAtHand(long index) {
+        return recent.has(index)
+                || index > end.index()
+                || readFailure != null
+                || logs.isAtHand(partitionId, index);
+    }
+
+    @Override
+    public boolean isTermAtHand(long index) {
+        if (knownTermAt(index) >= 0) {
+            return true;
+        }
+        if (!isAtHand(index)) {
+            return false;
+        }
+        var _ = termAt(index); // known from now on, even if its segment gives way to another
+        return true;
     }
 
     @Override

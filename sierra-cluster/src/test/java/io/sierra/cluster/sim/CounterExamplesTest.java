@@ -39,6 +39,48 @@ final class CounterExamplesTest {
     }
 
     @Test
+    void a10_whileEntriesAreSearched_theMemberIsHeardAndConfirmsNothing() {
+        stage.elect(c, b);
+        stage.append(c, 1); // never confirmed
+        stage.elect(a, b);
+        stage.append(a, 2);
+        stage.exchange(a, b);
+        stage.dropAll();
+        a.log.searchedEnd = a.log.size();
+        long watermark = c.replica.watermark();
+
+        for (int i = 0; i < 10; i++) {
+            stage.exchange(a, c);
+        }
+        assertThat(stage.isLeading(a)).isTrue();
+        assertThat(c.replica.leader()).isEqualTo(a.member);
+        assertThat(c.replica.watermark()).isEqualTo(watermark);
+
+        a.log.searchedEnd = 0;
+        stage.exchange(a, c);
+        assertThat(Stage.rounds(c)).isEqualTo(Stage.rounds(a));
+        assertThat(c.replica.watermark()).isEqualTo(a.log.size());
+    }
+
+    @Test
+    void a10_fetchOfEntriesThatAreSearched_isAnsweredWhenTheyAreFound() {
+        stage.elect(a, b);
+        stage.append(a, 1);
+        stage.exchange(a, b);
+        stage.dropAll();
+        b.log.searchedEnd = b.log.size();
+        stage.campaign(c, b);
+        assertThat(stage.isLeading(c)).isFalse();
+
+        b.log.searchedEnd = 0;
+        b.settle(stage.now());
+        stage.deliver(b, c);
+        stage.sync(c);
+        assertThat(stage.isLeading(c)).isTrue();
+        assertThat(c.log.indexOf(1)).isPositive();
+    }
+
+    @Test
     void x2_termNamesItsOwner_whateverTheListOfMembersIs() {
         stage.elect(b, c);
         long term = b.replica.term();

@@ -38,6 +38,9 @@ final class SimulatedLog implements ReplicaLog {
     /** Entries that the disk has room for. */
     int room = PLENTY;
 
+    /** Index below which entries and their terms are not at hand. */
+    long searchedEnd;
+
     /** Entries put at an index, in the place of all from there on. */
     private record Write(long index, List<SimulatedEntry> entries) {}
 
@@ -94,7 +97,20 @@ final class SimulatedLog implements ReplicaLog {
     }
 
     @Override
+    public boolean isAtHand(long index) {
+        return index >= searchedEnd;
+    }
+
+    @Override
+    public boolean isTermAtHand(long index) {
+        return index == 0 || isAtHand(index);
+    }
+
+    @Override
     public List<Entry> entriesFrom(long index) {
+        if (!isAtHand(index)) {
+            throw History.violation("entry %d is read before it is found".formatted(index));
+        }
         int first = (int) index - 1;
         int end = Math.min(entries.size(), first + ENTRIES_IN_A_MESSAGE);
         if (first >= end) {

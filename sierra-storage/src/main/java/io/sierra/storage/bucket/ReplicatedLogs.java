@@ -267,7 +267,8 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /**
-     * Entries of a partition's log that are on disk, from this index on.
+     * Entries of a partition's log that are on disk, from this index on. May pass over a whole
+     * segment, unless the first one {@link #isAtHand}.
      *
      * @param maxBytes of all but the first
      * @return in their order; empty if they cannot be read
@@ -276,6 +277,26 @@ public final class ReplicatedLogs implements AutoCloseable {
             throws IOException {
         return stored.read(
                 partitionId, logIndex, maxBytes, writer.segments() - 1, writer.writtenEnd());
+    }
+
+    /** Whether an entry is {@link #read} without a long search; if not, a search is under way. */
+    public boolean isAtHand(int partitionId, long logIndex) {
+        return stored.isAtHand(partitionId, logIndex, writer.segments() - 1, writer.writtenEnd());
+    }
+
+    /** Whether {@link #search} has work. Afterwards more entries may be at hand. */
+    public boolean isSearching() {
+        return stored.isSearching();
+    }
+
+    /** Goes on with the search for entries, by a few megabytes. */
+    public void search() {
+        stored.search(writer.segments() - 1, writer.writtenEnd());
+    }
+
+    /** Entries of a partition's log that are not confirmed, in their order. */
+    public List<UnconfirmedEntry> unconfirmed(int partitionId) {
+        return List.copyOf(log(partitionId).unconfirmed());
     }
 
     /** Whether there are events that are to be erased. */

@@ -17,7 +17,6 @@ import java.nio.ByteOrder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.agrona.collections.LongArrayList;
 
 /** Offsets of a segment's entries, by partition and log index. */
 @OwnedBy(OwnedBy.Role.BUCKET)
@@ -39,31 +38,13 @@ final class SegmentEntries implements AutoCloseable {
     /** Confirmed ends of the logs, from the next segment; empty for the last one. */
     private final Map<Integer, Long> confirmedEnds = new HashMap<>();
 
-    private final Map<Integer, Entries> partitions = new HashMap<>();
+    private final Map<Integer, EntryOffsets> partitions = new HashMap<>();
     private long readEnd = SegmentHeader.LENGTH_BYTES;
 
-    /** Entries of one partition. */
-    private static final class Entries {
-        long firstIndex;
-        final LongArrayList offsets = new LongArrayList();
+    /** Whether the last pass has met the end of the frames, or something that it cannot read. */
+    private boolean hasEnded;
 
-        /** Adds an entry; it replaces the one at its index and all after that. */
-        void put(long logIndex, long offset) {
-            boolean isBehindGap = logIndex > firstIndex + offsets.size(); // after lost entries
-            if (offsets.isEmpty() || logIndex < firstIndex || isBehindGap) {
-                offsets.clear();
-                firstIndex = logIndex;
-            }
-            cutBehind(logIndex - 1);
-            offsets.addLong(offset);
-        }
-
-        void cutBehind(long logIndex) {
-            while (!offsets.isEmpty() && firstIndex + offsets.size() - 1 > logIndex) {
-                offsets.removeAt(offsets.size() - 1);
-            }
-        }
-    }
+    private long heapBytes;
 
     SegmentEntries(BucketFiles files, int bucketId, int number, boolean isSealed)
             throws IOException {
@@ -117,44 +98,63 @@ final class SegmentEntries implements AutoCloseable {
         return isSealed;
     }
 
+    /** End of the frames that were read. */
+    long readEnd() {
+        return readEnd;
+    }
+
+    /** Whether {@link #readUpTo} this end has at most so much left to read. */
+    boolean isNear(long end, long lengthBytes) {
+        return hasEnded || end - readEnd <= lengthBytes;
+    }
+
+    long heapBytes() {
+        return heapBytes;
+    }
+
     /** Reads the frames that were added up to this offset, or to the end of the frames. */
     void readUpTo(long end) throws IOException {
         if (readEnd >= end) {
             return;
         }
         entrySearch.forget();
+        hasEnded = true; // unless it gets there
         try (FrameSearch search = open(files, segment, SCAN_CHUNK_BYTES)) {
             FrameReader frame = search.frame();
             while (readEnd < end && search.look(readEnd) == Verdict.VALID) {
                 if (frame.kind().isLogEntry() && frame.kind() != FrameKind.LOST) {
                     partitions
-                            .computeIfAbsent(frame.partitionId(), _ -> new Entries())
+                            .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsets())
                             .put(frame.logIndex(), readEnd);
                 }
                 readEnd = frame.nextFileOffset();
             }
         }
-        if (isSealed) {
+        hasEnded = readEnd < end;
+        heapBytes = partitions.values().stream().mapToLong(EntryOffsets::heapBytes).sum();
+        if (isSealed && hasEnded) {
             readEnd = Long.MAX_VALUE;
             partitions.forEach(
                     (id, entries) -> entries.cutBehind(confirmedEnds.getOrDefault(id, 0L)));
         }
     }
 
+    /**
+     * Whether an entry is here. Of a sealed segment that is known only at its end: the entry may
+     * have moved to the next one. Later frames may replace it in any case.
+     */
     boolean has(int partitionId, long logIndex) {
-        Entries entries = partitions.get(partitionId);
-        return entries != null
-                && logIndex >= entries.firstIndex
-                && logIndex < entries.firstIndex + entries.offsets.size();
+        EntryOffsets entries = partitions.get(partitionId);
+        return entries != null && entries.has(logIndex) && (!isSealed || readEnd == Long.MAX_VALUE);
     }
 
     /** Reads an entry that {@link #has} has confirmed to be here. */
     EncodedEntry entry(int partitionId, long logIndex) throws IOException {
-        Entries entries = partitions.get(partitionId);
+        EntryOffsets entries = partitions.get(partitionId);
         if (entries == null) {
             throw new IllegalArgumentException("no entry of partition " + partitionId);
         }
-        long offset = entries.offsets.getLong((int) (logIndex - entries.firstIndex));
+        long offset = entries.fileOffset(logIndex);
         if (entrySearch.look(offset) != Verdict.VALID) {
             throw entrySearch.problemAt(offset);
         }

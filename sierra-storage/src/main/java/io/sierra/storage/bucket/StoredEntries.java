@@ -7,26 +7,109 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds entries by log index, which no index file knows, for replicas that lack them. Checkpoints
  * tell in which segment an entry is, and one pass over that segment locates all of its entries.
+ *
+ * <p>That pass would hold the bucket's thread up for seconds. So callers ask whether an entry
+ * {@link #isAtHand}, and the thread goes on with the {@link #search} between its other work. There
+ * is one search at a time: several could push each other out of memory for ever.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class StoredEntries implements AutoCloseable {
-    /** Limit of segments, up to 320 KB each: replicas that lag far are at different places. */
+    private static final Logger LOG = LoggerFactory.getLogger(StoredEntries.class);
+
+    /** Limit of segments: replicas that lag far are at different places. */
     private static final int MAX_SEGMENTS = 16;
+
+    /** Limit of their heap; one with a million entries takes 2 to 3 MB. */
+    private static final long MAX_HEAP_BYTES = 14 << 20;
+
+    /** Most that one step of a search reads: more than a round of appends adds. */
+    private static final long MAX_STEP_BYTES = 4 << 20;
+
+    /** Steps for a full segment, at least, so that short segments are searched like long ones. */
+    private static final int MIN_STEPS = 8;
 
     private final int bucketId;
     private final BucketFiles files;
+    private final long stepBytes;
 
     /** Segments by number, the most recently used at the end. */
     private final Map<Integer, SegmentEntries> segments =
             new LinkedHashMap<>(MAX_SEGMENTS, 0.75f, /* accessOrder= */ true);
 
+    private @Nullable SegmentEntries searched;
+
     StoredEntries(int bucketId, BucketFiles files) {
         this.bucketId = bucketId;
         this.files = files;
+        this.stepBytes = Math.min(MAX_STEP_BYTES, files.segmentSizeBytes() / MIN_STEPS);
+    }
+
+    /**
+     * Whether {@link #read} needs no long pass for this entry, be it to fail. If it would, a search
+     * begins unless one is under way.
+     */
+    boolean isAtHand(int partitionId, long logIndex, int lastSegment, long writtenEnd) {
+        try {
+            SegmentEntries segment = knownSegmentWith(partitionId, logIndex, lastSegment);
+            if (segment == null) {
+                if (searched != null) {
+                    return false;
+                }
+                segment = findSegmentWith(partitionId, logIndex, lastSegment);
+            }
+            if (segment.isNear(endOf(segment, writtenEnd), stepBytes)) {
+                return true;
+            }
+            searched = searched == null ? segment : searched;
+            return false;
+        } catch (IOException e) {
+            LOG.debug("entry {} of partition {} is not found", logIndex, partitionId, e);
+            return true;
+        }
+    }
+
+    boolean isSearching() {
+        return searched != null;
+    }
+
+    /** Makes a step of the search that is under way. */
+    void search(int lastSegment, long writtenEnd) {
+        SegmentEntries segment = searched;
+        searched = null;
+        if (segment == null || !isCurrent(segment, lastSegment)) {
+            return;
+        }
+        long end = endOf(segment, writtenEnd);
+        try {
+            readUpTo(segment, segment.readEnd() + Math.min(stepBytes, end - segment.readEnd()));
+            searched = segment.isNear(end, /* lengthBytes= */ 0) ? null : segment;
+        } catch (IOException e) {
+            LOG.debug("the search in segment {} ends; a read will tell", segment.number(), e);
+        }
+    }
+
+    private static long endOf(SegmentEntries segment, long writtenEnd) {
+        return segment.isSealed() ? Long.MAX_VALUE : writtenEnd;
+    }
+
+    /** Reads on, and gives up other segments for the heap that this takes. */
+    private void readUpTo(SegmentEntries segment, long end) throws IOException {
+        segments.put(segment.number(), segment); // used last
+        segment.readUpTo(end);
+        while (segments.size() > 1 && heapBytes() > MAX_HEAP_BYTES) {
+            forget(segments.values().iterator().next());
+        }
+    }
+
+    private long heapBytes() {
+        return segments.values().stream().mapToLong(SegmentEntries::heapBytes).sum();
     }
 
     /**
@@ -38,8 +121,11 @@ final class StoredEntries implements AutoCloseable {
     List<EncodedEntry> read(
             int partitionId, long logIndex, int maxBytes, int lastSegment, long writtenEnd)
             throws IOException {
-        SegmentEntries segment = segmentWith(partitionId, logIndex, lastSegment);
-        segment.readUpTo(segment.number() == lastSegment ? writtenEnd : Long.MAX_VALUE);
+        SegmentEntries segment = knownSegmentWith(partitionId, logIndex, lastSegment);
+        if (segment == null) {
+            segment = findSegmentWith(partitionId, logIndex, lastSegment);
+        }
+        readUpTo(segment, endOf(segment, writtenEnd));
         List<EncodedEntry> entries = new ArrayList<>();
         long bytes = 0;
         for (long index = logIndex; segment.has(partitionId, index); index++) {
@@ -53,13 +139,18 @@ final class StoredEntries implements AutoCloseable {
         return entries;
     }
 
-    private SegmentEntries segmentWith(int partitionId, long logIndex, int lastSegment)
-            throws IOException {
+    private @Nullable SegmentEntries knownSegmentWith(
+            int partitionId, long logIndex, int lastSegment) throws IOException {
         for (SegmentEntries segment : segments.values()) {
             if (isCurrent(segment, lastSegment) && segment.has(partitionId, logIndex)) {
                 return segment(segment.number(), lastSegment);
             }
         }
+        return null;
+    }
+
+    private SegmentEntries findSegmentWith(int partitionId, long logIndex, int lastSegment)
+            throws IOException {
         int low = 0;
         int high = lastSegment;
         while (low < high) { // the last one whose checkpoint is before the entry
@@ -87,22 +178,28 @@ final class StoredEntries implements AutoCloseable {
             return known;
         }
         if (known != null) {
-            segments.remove(number); // it has ended since
-            known.close();
+            forget(known); // it has ended since
         }
         SegmentEntries opened =
                 new SegmentEntries(files, bucketId, number, /* isSealed= */ number < lastSegment);
         segments.put(number, opened);
         if (segments.size() > MAX_SEGMENTS) {
-            SegmentEntries eldest = segments.values().iterator().next();
-            segments.remove(eldest.number());
-            eldest.close();
+            forget(segments.values().iterator().next());
         }
         return opened;
     }
 
+    private void forget(SegmentEntries segment) throws IOException {
+        segments.remove(segment.number());
+        if (segment.equals(searched)) {
+            searched = null;
+        }
+        segment.close();
+    }
+
     @Override
     public void close() throws IOException {
+        searched = null;
         for (SegmentEntries segment : segments.values()) {
             segment.close();
         }
