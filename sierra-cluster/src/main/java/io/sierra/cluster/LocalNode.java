@@ -379,19 +379,21 @@ public final class LocalNode implements Node {
         int pendingSeals = 0;
         int files = 0;
         long rebuilds = 0;
-        String lastError = "";
+ boolean areMergesLate = false;
+ String lastError = "";
         for (Bucket bucket : buckets) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
                 IndexStatus index = open.status().index();
                 pendingSeals += index.pendingSeals();
-                files += index.segmentTables() + index.runs();
+                files += index.parts() + index.segmentTables() + index.runs();
+ areMergesLate |= index.areMergesLate();
                 rebuilds += index.rebuilds();
                 if (lastError.isEmpty() && index.lastError() != null) {
                     lastError = "bucket " + bucket.bucketId() + ": " + index.lastError();
                 }
             }
         }
-        return new NodeStatus.Indexes(pendingSeals, files, rebuilds, lastError);
+        return new NodeStatus.Indexes(pendingSeals, files, rebuilds, lastError, areMergesLate);
     }
 
     /** Progress of all buckets that were loading when the store was opened. */

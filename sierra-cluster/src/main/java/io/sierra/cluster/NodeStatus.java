@@ -50,13 +50,19 @@ public record NodeStatus(
     /**
      * Indexes of all open buckets together.
      *
-     * @param pendingSeals indexes of sealed segments that are in memory only
-     * @param files sets of index files: sealed segments that no run covers, and runs
+     * @param pendingSeals sealed indexes that are in memory only
+     * @param files sets of index files: of parts, of segments that no run covers, and runs
      * @param rebuilds indexes rebuilt since the start, because they were missing or bad
      * @param lastError last failure in the background, of the first bucket that has one; empty once
      *     it has succeeded
+     * @param areMergesLate whether the merges of a bucket are slower than its appends
      */
-    public record Indexes(int pendingSeals, int files, long rebuilds, String lastError) {}
+    public record Indexes(int pendingSeals, int files, long rebuilds, String lastError, boolean areMergesLate) {
+        /** Indexes whose merges keep up. */
+        public Indexes(int pendingSeals, int files, long rebuilds, String lastError) {
+            this(pendingSeals, files, rebuilds, lastError, /* areMergesLate= */ false);
+        }
+    }
 
     /**
      * One bucket.

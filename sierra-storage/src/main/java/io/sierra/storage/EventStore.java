@@ -18,6 +18,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.FeatureGate;
 import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
@@ -312,6 +313,8 @@ public final class EventStore implements AutoCloseable {
                         secrets,
                         options.eraseDelayMillis());
         int count = partitioning.bucketCount();
+        IndexOptions indexOptions =
+                background.indexes().within(options.indexBytes(), count, options.segmentSizeBytes());
         List<FutureTask<Bucket>> recoveries = new ArrayList<>();
         for (int id = 0; id < count; id++) {
             int bucketId = id;
@@ -323,8 +326,8 @@ public final class EventStore implements AutoCloseable {
                                     bucketId,
                                     partitioning,
                                     files,
-                                    background.indexes(),
-                                    options.cacheBytes() / count,
+                                    indexOptions,
+ options.cacheBytes() / count,
                                     random,
                                     quorum,
                                     new Damage())));

@@ -27,23 +27,23 @@ final class SegmentLengthsTest {
     }
 
     @Test
-    void segment_neverHasMoreEventsThanThat() throws IOException {
+    void segment_neverHasMoreEventsThanItsParts() throws IOException {
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(2, 1)
                         .withIndexBytes(10L * INDEXES * BYTES_PER_EVENT);
         try (StoreOnDisk disk = new StoreOnDisk(options)) {
-            for (int i = 0; i < 25; i++) {
+            for (int i = 0; i < 600; i++) {
                 disk.append(i % 2, "event " + i);
             }
             int segments = disk.bucket().status().segments();
             assertThat(segments).isBetween(3, 6);
             for (int segment = 0; segment < segments; segment++) {
-                assertThat(disk.entries(segment)).isBetween(1, 10);
+                assertThat(disk.entries(segment)).isBetween(1, 10 * SegmentLengths.DEFAULT.maxParts());
             }
             disk.restart();
-            assertThat(disk.payloads(0)).hasSize(13);
-            assertThat(disk.payloads(1)).hasSize(12);
+            assertThat(disk.payloads(0)).hasSize(300);
+            assertThat(disk.payloads(1)).hasSize(300);
         }
     }
 }

@@ -16,6 +16,7 @@ final class SteppedBackground implements Background {
     private final ManualExecutor listing = new ManualExecutor();
     private final IndexOptions indexes;
     private final long startNanos = System.nanoTime();
+ private boolean isAllocating = true;
 
     SteppedBackground(int fanOut) {
         this.indexes =
@@ -32,7 +33,12 @@ final class SteppedBackground implements Background {
 
     @Override
     public Executor allocation() {
-        return allocation;
+        return isAllocating ? allocation : _ -> {};
+    }
+
+    /** Prepares no room ahead in a store that is opened from now on. */
+    void neverAllocate() {
+        isAllocating = false;
     }
 
     @Override
@@ -43,6 +49,11 @@ final class SteppedBackground implements Background {
     /** Goes on with missing indexes, bucket by bucket; false if there is nothing to be done. */
     boolean stepRebuilding() {
         return rebuilding.runOne();
+    }
+
+    /** Writes the next index that waits in memory; false if there is nothing to be done. */
+    boolean stepSealing() {
+        return sealing.runOne();
     }
 
     /** Runs one piece of waiting work, any; false if there is none. */

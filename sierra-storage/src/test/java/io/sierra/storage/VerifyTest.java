@@ -17,6 +17,7 @@ import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FaultyDevice;
@@ -197,9 +198,8 @@ final class VerifyTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "segments/0000000003/index.eidx",
-                "segments/0000000003/partition.pidx",
-                "segments/0000000003/stream.sidx",
+                "segments/0000000008/index.eidx",
+"segments/0000000008/partition.pidx",
                 "segments/0000000008/stream.sidx",
                 "runs/0000000000-0000000003/index.eidx",
                 "runs/0000000000-0000000003/stream.sidx"
@@ -211,28 +211,49 @@ final class VerifyTest {
 
         Finding finding = theOnly(verify(), Kind.INDEX);
         assertThat(finding.file()).endsWith(name);
-        assertThat(finding.fileOffset()).isEqualTo(offset & -8);
+        assertThat(finding.fileOffset()).isEqualTo(name.startsWith("runs") ? 0 : offset & -8); // a run tells the block
         Finding scrubbed = theOnly(scrub(), Kind.INDEX);
         assertThat(scrubbed.file()).endsWith(name);
     }
 
     /** Every byte that is covered counts: header, filter, entries, postings. */
-    @Test
-    void everyByteOfAnIndex_isCompared() throws IOException {
-        String path = "buckets/00000/segments/0000000002/stream.sidx";
+    @ParameterizedTest
+    @ValueSource(strings = {"segments/0000000008", "runs/0000000004-0000000007"})
+    void everyByteOfAnIndex_isCompared(String directory) throws IOException {
+        String path = "buckets/00000/" + directory + "/stream.sidx";
         long length = StoreFiles.open(disk.disk()).lengthOf(path);
         for (long offset = 0; offset < length; offset += 31) {
             disk.disk().flipBits(path, offset, 1);
             assertThat(verify().findings)
                     .as("byte %d of %d", offset, length)
-                    .anyMatch(finding -> finding.file().endsWith("0000000002/stream.sidx"));
+                    .anyMatch(finding -> finding.file().endsWith(directory + "/stream.sidx"));
             disk.disk().flipBits(path, offset, 1);
         }
         assertThat(verify().findings).isEmpty();
     }
 
+    /** The files of a run have good checksums, but the frames are those of another history. */
+    @Test
+    void runOfOtherFrames_isFound() throws IOException {
+        try (StoreOnDisk other = new StoreOnDisk(3)) {
+            while (other.bucket().status().segments() < 5) {
+                other.append(0, "x".repeat(9_000));
+                other.awaitMerges();
+            }
+            other.shutDown();
+            for (String name : List.of("index.eidx", "partition.pidx", "stream.sidx")) {
+                String path = "buckets/00000/runs/0000000000-0000000003/" + name;
+                write(path, AtomicFile.read(other.disk(), path));
+            }
+        }
+
+        assertThat(theOnly(verify(), Kind.INDEX).problem())
+                .contains("0000000000-0000000003", "not those of the frames in segment 0");
+    }
+
     @Test
     void missingIndex_isFound() throws IOException {
+        StoreOnDisk.reindex(disk.disk()); // leaves no run
         disk.disk().delete("buckets/00000/segments/0000000003/index.eidx");
 
         Finding finding = theOnly(verify(), Kind.INDEX);
@@ -276,6 +297,7 @@ final class VerifyTest {
 
     @Test
     void indexOfAnotherSegment_isFound() throws IOException {
+ StoreOnDisk.reindex(disk.disk()); // leaves no run
         copy(
                 "buckets/00000/segments/0000000002/index.eidx",
                 "buckets/00000/segments/0000000003/index.eidx");

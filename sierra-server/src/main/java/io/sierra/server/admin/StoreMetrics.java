@@ -137,8 +137,13 @@ final class StoreMetrics {
         NodeStatus.Indexes indexes = status.indexes();
         out.gauge(
                 "index_seals_pending",
-                "Full segments whose index is not written yet.",
+                "Indexes that wait in memory to be written.",
                 indexes.pendingSeals());
+        out.gauge("index_tables", "Indexes in files, which a look-up may have to ask.", indexes.files());
+        out.gauge(
+                "index_merges_lag",
+                "1 while indexes are merged more slowly than they are made, else 0.",
+                indexes.areMergesLate() ? 1 : 0);
         out.counter(
                 "index_rebuilds",
                 "Indexes that were made again because they were missing or bad.",

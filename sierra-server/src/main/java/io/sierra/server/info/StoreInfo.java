@@ -96,6 +96,7 @@ final class StoreInfo {
     private static void indexes(InfoWriter out, Indexes indexes) {
         out.field("index_pending_seals", indexes.pendingSeals());
         out.field("index_files", indexes.files());
+        out.field("index_merges_lag", indexes.areMergesLate() ? 1 : 0);
         out.field("index_rebuilds", indexes.rebuilds());
         out.field("index_last_error", indexes.lastError());
     }

@@ -194,7 +194,7 @@ final class BucketCopy implements AutoCloseable {
             open();
         }
         if (fileOffset + length + FrameEncoder.lengthOfEmpty() > store.segmentSizeBytes()
-                || eventCount >= SegmentLengths.DEFAULT.maxEvents()) {
+                || eventCount >= SegmentLengths.DEFAULT.segmentEvents()) {
             beginNext();
         }
         makeRoom(length);

@@ -113,16 +113,17 @@ public final class BucketRecovery {
                         sealed,
                         indexOptions);
         try {
-            OpenIndex openIndex = new OpenIndex(Math.max(last, 0));
+            
             ByteBuffer batch = SegmentWriter.newBatch(files.segmentSizeBytes());
             SegmentId segment = files.segment(bucketId, Math.max(last, 0));
             LastSegmentRecovery recovery =
-                    new LastSegmentRecovery(files, segment, logs, openIndex, notes, findings);
+                    new LastSegmentRecovery(files, segment, logs, indexes, notes, findings);
             SegmentWriter writer =
                     last < 0
                             ? files.create(
                                     segment, 0, List.of(), /* carriedBytes= */ 0, spare, batch)
                             : files.resume(segment, recovery.recover(lastSegment), batch);
+            OpenIndex openIndex = recovery.index();
             long notedEnd = recovery.isEndNoted() ? writer.writtenEnd() : 0;
             logs.values().forEach(log -> confirm(log, openIndex));
             logs.values().forEach(log -> log.watermark().handOver());

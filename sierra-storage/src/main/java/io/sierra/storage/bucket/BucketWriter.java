@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class BucketWriter implements AutoCloseable {
-    /** Most sealed segments that may wait for their index files, with the indexes in memory. */
+    /** Most sealed indexes that may wait in memory for their files. */
     private static final int MAX_PENDING_SEALS = 4;
 
     /**
@@ -102,7 +102,12 @@ final class BucketWriter implements AutoCloseable {
 
     /** A segment that still gets index entries; the newest one also gets frames. */
     private static final class OpenSegment {
-        final OpenIndex index;
+        /** Index of its last part. */
+        OpenIndex index;
+
+        /** Events in the parts before, as far as they were added since the start. */
+        long earlierEvents;
+
         long dataEnd;
         int unconfirmedEntries;
 
@@ -199,9 +204,14 @@ final class BucketWriter implements AutoCloseable {
         if (rollingOver
                 || noNewSegment != null
                 || !segmentWriter.fits(needed)
-                || hasManyEvents()
+                || (isPartFull() && !hasRoomForPart())
                 || isSpareBetter(needed)) {
             Failure refusal = rollOver(needed);
+            if (refusal != null) {
+                return refusal;
+            }
+        } else if (isPartFull()) {
+            Failure refusal = endPart();
             if (refusal != null) {
                 return refusal;
             }
@@ -234,11 +244,21 @@ final class BucketWriter implements AutoCloseable {
     private boolean isSpareWanted() {
         SegmentLengths lengths = files.lengths();
         return segmentWriter.addedBytes() > lengths.spareAfterBytes()
-                || openIndex().eventCount() > lengths.maxEvents() / 2;
+                || addedEvents() > lengths.segmentEvents() / 2;
     }
 
-    private boolean hasManyEvents() {
+    /** Events of the open segment, without those in parts from before the start. */
+    private long addedEvents() {
+        return openSegments.getLast().earlierEvents + openIndex().eventCount();
+    }
+
+    private boolean isPartFull() {
         return openIndex().eventCount() >= files.lengths().maxEvents();
+    }
+
+    /** Whether the segment may go on. Not after damage: a start has to come across that again. */
+    private boolean hasRoomForPart() {
+        return openIndex().part().number() + 1 < files.lengths().maxParts() && isWhole();
     }
 
     private OpenIndex openIndex() {
@@ -247,13 +267,41 @@ final class BucketWriter implements AutoCloseable {
 
     /** Expected length of the open segment, if further events are as long as those in it. */
     private long expectedLengthBytes() {
-        long eventBytes = segmentWriter.stagedEnd() / Math.max(1, openIndex().eventCount());
-        return Math.min(eventBytes * files.lengths().maxEvents(), files.segmentSizeBytes());
+        long eventBytes = segmentWriter.stagedEnd() / Math.max(1, addedEvents());
+        long events = Math.min(files.lengths().segmentEvents(), Integer.MAX_VALUE);
+        return Math.min(eventBytes * events, files.segmentSizeBytes());
     }
 
     /** Whether the open segment has to grow as it is written, and the next one would not. */
     private boolean isSpareBetter(long neededBytes) {
         return spare.isReady() && !segmentWriter.isAllocated(neededBytes) && !tooManySealsPending();
+    }
+
+    /** Has the index of the open segment written so far, with a bookmark for the next start. */
+    private @Nullable Failure endPart() throws IOException {
+        Failure refusal = makeAllDurable();
+        if (refusal != null) {
+            return refusal;
+        }
+        sealConfirmedSegments();
+        OpenSegment open = openSegments.getLast();
+        open.earlierEvents += open.index.eventCount();
+        open.index = index.cut(open.index, LogReplay.bookmark(segmentWriter.writtenEnd(), logs));
+        return null;
+    }
+
+    /** Prepares the end of an index: all staged entries become durable. Null if it may end. */
+    private @Nullable Failure makeAllDurable() throws IOException {
+        if (tooManySealsPending()) {
+            return whileSealsArePending();
+        }
+        indexingFailure = null;
+        if (!write()) {
+            return refusal(segmentWriter.shortage());
+        }
+        sync();
+        onDurable.run();
+        return null;
     }
 
     /**
@@ -264,19 +312,14 @@ final class BucketWriter implements AutoCloseable {
      * @param neededBytes room that the next one must have
      */
     private @Nullable Failure rollOver(long neededBytes) throws IOException {
-        if (tooManySealsPending()) {
-            return whileSealsArePending();
+        Failure refusal = makeAllDurable();
+        if (refusal != null) {
+            return refusal;
         }
-        indexingFailure = null;
-        if (!write()) {
-            return refusal(segmentWriter.shortage());
-        }
-        sync();
-        onDurable.run();
         requireInPlace(); // the next one would pass this check
         SegmentWriter ended = segmentWriter;
         CarriedEntries carried = CarriedEntries.read(files, ended.segment(), logs, erasures);
-        List<Checkpoint.Position> positions = positions();
+        List<Checkpoint.Position> positions = LogReplay.positions(logs);
         long headEnd =
                 SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(positions.size());
         if (headEnd + carried.lengthBytes() + neededBytes > files.segmentSizeBytes()) {
@@ -349,7 +392,7 @@ final class BucketWriter implements AutoCloseable {
     }
 
     private boolean tooManySealsPending() {
-        return index.status().pendingSeals() >= MAX_PENDING_SEALS;
+        return index.pendingSeals() >= MAX_PENDING_SEALS;
     }
 
     /** Refusal while indexes wait: there is room soon, or when the cause of a failure is gone. */
@@ -382,12 +425,7 @@ final class BucketWriter implements AutoCloseable {
                 : diskFull();
     }
 
-    private List<Checkpoint.Position> positions() {
-        return logs.stream()
-                .filter(log -> !log.isEmpty())
-                .map(PartitionLog::confirmedPosition)
-                .toList();
-    }
+    
 
     /** A buffer with room for so many bytes, whose place is that of {@link #stamp}. */
     ByteBuffer reserve(int lengthBytes) {
@@ -622,7 +660,7 @@ final class BucketWriter implements AutoCloseable {
 
     /**
      * Makes everything durable, notes that in the log and closes the files. The next start reads
-     * all of the open segment, so one longer than {@link SegmentLengths#sealAtCloseBytes} is
+     * the last part of the open segment, so one longer than {@link SegmentLengths#sealAtCloseBytes} is
      * sealed. Allocated and unused room is given back.
      */
     @Override

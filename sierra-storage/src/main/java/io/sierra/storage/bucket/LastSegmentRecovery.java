@@ -1,8 +1,11 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.index.Bookmarks;
+import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
+import io.sierra.storage.segment.Bookmark;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
@@ -25,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the last segment of a bucket, tells corruption from a truncated tail, see {@link
+ * Reads the last segment of a bucket from its last {@link Bookmark} on, tells corruption from a truncated tail, see {@link
  * Interruption}, and makes everything that is left durable.
  *
  * <p>Corruption with a readable header concerns the partition in it. Without one it concerns each
@@ -47,10 +50,13 @@ final class LastSegmentRecovery {
     private final String fileName;
 
     private final Map<Integer, PartitionLog> logs;
-    private final OpenIndex index;
+    private final IndexRecovery indexes;
     private final DamageNotes notes;
     private final List<String> findings;
     private final List<Gap> gaps = new ArrayList<>();
+
+    /** Index of the part that is being read. */
+    private OpenIndex index;
 
     /** Largest {@code durableEnd} in a valid frame of the last segment. */
     private long notedDurableEnd;
@@ -71,7 +77,7 @@ final class LastSegmentRecovery {
      * Recovery of a segment.
      *
      * @param logs of the bucket's partitions, which get its entries
-     * @param index of the segment, which gets its events
+     * @param indexes of the bucket, which get its events
      * @param notes of the bucket
      * @param findings for what is wrong, in words for people
      */
@@ -79,16 +85,22 @@ final class LastSegmentRecovery {
             BucketFiles files,
             SegmentId segment,
             Map<Integer, PartitionLog> logs,
-            OpenIndex index,
-            DamageNotes notes,
+ IndexRecovery indexes,
+ DamageNotes notes,
             List<String> findings) {
         this.files = files;
         this.segment = segment;
         this.fileName = files.device().describe(segment.dataFile());
         this.logs = logs;
-        this.index = index;
+        this.indexes = indexes;
+        this.index = indexes.beginOpenPart();
         this.notes = notes;
         this.findings = findings;
+    }
+
+    /** Index of the events that are in no table. */
+    OpenIndex index() {
+        return index;
     }
 
     /** Whether frames prove that every entry was durable. */
@@ -107,6 +119,9 @@ final class LastSegmentRecovery {
         DeviceFile file = files.device().open(segment.dataFile());
         try (FrameSearch search = FrameSearch.inQuietFile(segment, file)) {
             search.expectLossFrom(notes.unreadOffset(segment.segmentNumber()));
+            String bucketDirectory = SegmentId.bucketDirectory(segment.bucketId());
+            search.expectFramesUpTo(
+                    new Bookmarks(files.device(), bucketDirectory, segment.segmentNumber()).provenEnd());
             checkHead(search, file);
             LogReplay replay = new LogReplay(fileName, logs);
             end = readFrames(search, replay);
@@ -126,6 +141,7 @@ final class LastSegmentRecovery {
         }
         // The segment's creator may have been killed before the name was durable.
         files.device().syncDirectory(segment.directory());
+        indexes.onDurable();
         return end;
     }
 
@@ -209,11 +225,13 @@ final class LastSegmentRecovery {
     private long readFrames(FrameSearch search, LogReplay replay) throws IOException {
         FrameReader frame = search.frame();
         long length = search.lengthBytes();
-        long offset = SegmentHeader.LENGTH_BYTES;
+        Bookmark from = index.part().from();
+        long offset = from == null ? SegmentHeader.LENGTH_BYTES : goTo(from, search, replay);
         long largestDurableEnd = -1;
         while (true) {
             Verdict verdict = search.look(offset);
             if (verdict == Verdict.VALID) {
+                cutLongIndex(offset);
                 apply(frame, replay);
                 offset = frame.nextFileOffset();
                 if (frame.isEntryAtEndOf(length)) {
@@ -251,6 +269,29 @@ final class LastSegmentRecovery {
                     return loseRest(offset, search.problemAt(offset), length);
                 }
             }
+        }
+    }
+
+    /** Returns the offset from which on the frames are read. */
+    private long goTo(Bookmark bookmark, FrameSearch search, LogReplay replay) throws IOException {
+        replay.restore(bookmark);
+        isReplicated = !bookmark.replicas().isEmpty();
+        notedDurableEnd = bookmark.fileOffset();
+        for (long offset : bookmark.unconfirmed()) {
+            if (search.look(offset) != Verdict.VALID) {
+                throw search.problemAt(offset); // it was a moment ago
+            }
+            apply(search.frame(), replay);
+        }
+        return bookmark.fileOffset();
+    }
+
+    /** Keeps no more events in memory than a bucket that is running. */
+    private void cutLongIndex(long offset) {
+        if (index.eventCount() > (long) BucketWriter.MAX_INDEXES * files.lengths().maxEvents()
+                && lastRot < 0
+                && logs.values().stream().allMatch(log -> log.damage() == null)) {
+            index = indexes.cut(index, () -> LogReplay.bookmark(offset, logs.values()));
         }
     }
 

@@ -2,9 +2,15 @@ package io.sierra.storage.bucket;
 
 import io.sierra.storage.log.LogFollower;
 import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.segment.Bookmark;
+import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.ReplicaState;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +33,42 @@ final class LogReplay {
     LogReplay(String file, Map<Integer, PartitionLog> logs) {
         this.file = file;
         this.logs = logs;
+    }
+
+    /** Confirmed ends of the logs that have one. */
+    static List<Checkpoint.Position> positions(Collection<PartitionLog> logs) {
+        return logs.stream()
+                .filter(log -> !log.isEmpty())
+                .map(PartitionLog::confirmedPosition)
+                .toList();
+    }
+
+    /** The state of logs whose frames end at this offset. */
+    static Bookmark bookmark(long fileOffset, Collection<PartitionLog> logs) {
+        return new Bookmark(
+                fileOffset,
+                positions(logs),
+                logs.stream().map(PartitionLog::replicaState).filter(Objects::nonNull).toList(),
+                logs.stream()
+                        .flatMap(log -> log.unconfirmed().stream())
+                        .map(UnconfirmedEntry::fileOffset)
+                        .toList());
+    }
+
+    /** Lets empty logs begin at a bookmark; its unconfirmed entries are to be applied next. */
+    void restore(Bookmark bookmark) {
+        for (Checkpoint.Position position : bookmark.positions()) {
+            PartitionLog log = logs.get(position.partitionId());
+            if (log != null) {
+                log.restore(position);
+            }
+        }
+        for (ReplicaState state : bookmark.replicas()) {
+            PartitionLog log = logs.get(state.partitionId());
+            if (log != null) {
+                log.restore(state, _ -> {});
+            }
+        }
     }
 
     /** Applies the reader's frame and returns its log; null if it is no entry or does not fit. */

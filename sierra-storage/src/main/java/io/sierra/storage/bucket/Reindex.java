@@ -2,6 +2,7 @@ package io.sierra.storage.bucket;
 
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.index.IndexFiles;
+import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.segment.SegmentId;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * Rebuilds the indexes of a bucket's sealed segments from their frames. The store must not be open.
@@ -28,7 +30,7 @@ public final class Reindex implements AutoCloseable {
     private final IndexFiles indexes;
 
     /**
-     * Begins with a bucket: deletes its merged indexes, and its catalogue.
+     * Begins with a bucket: deletes its catalogue.
      *
      * @param partitionIds of the bucket
      */
@@ -55,7 +57,7 @@ public final class Reindex implements AutoCloseable {
                         mappings,
                         SegmentId.bucketDirectory(bucketId),
                         new SealedSegments(files, bucketId, logs, notes));
-        indexes.deleteRuns();
+        
         Catalogue.delete(device, bucketId);
     }
 
@@ -64,8 +66,14 @@ public final class Reindex implements AutoCloseable {
         indexes.rebuild(segmentNumber);
     }
 
-    /** Drops notes of damage that is gone, when all sealed segments have been rebuilt. */
+    /** Deletes some runs; their segments need indexes of their own then. */
+    public void deleteRuns(Predicate<SegmentRange> isWanted) throws IOException {
+        indexes.deleteRuns(isWanted);
+    }
+
+    /** Deletes the runs and drops notes of damage that is gone, when all segments are rebuilt. */
     public void finish() throws IOException {
+        deleteRuns(_ -> true);
         if (!notes.areLost()) { // lost ones may have been about the newest segment, too
             notes.keepOnly(damages().keySet());
             notes.save();

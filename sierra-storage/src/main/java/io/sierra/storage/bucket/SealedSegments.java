@@ -2,8 +2,10 @@ package io.sierra.storage.bucket;
 
 import io.sierra.storage.index.EventSink;
 import io.sierra.storage.index.IndexFiles;
+import io.sierra.storage.index.Part;
 import io.sierra.storage.index.SegmentEvents;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.segment.Bookmark;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
@@ -186,12 +188,34 @@ final class SealedSegments implements SegmentEvents {
         return replayFrames(segmentNumber, sink).end;
     }
 
+    @Override
+    public long replay(int segmentNumber, Part part, EventSink sink) throws IOException {
+        return replayFrames(segmentNumber, part, sink).end;
+    }
+
+    @Override
+    public boolean canGoOnAt(int segmentNumber, Bookmark bookmark) throws IOException {
+        try (FrameSearch search = files.search(files.segment(bucketId, segmentNumber))) {
+            for (long offset : bookmark.unconfirmed()) {
+                if (search.look(offset) != Verdict.VALID || !search.frame().kind().isLogEntry()) {
+                    return false;
+                }
+            }
+            return search.look(bookmark.fileOffset()) == Verdict.VALID;
+        }
+    }
+
     private Replay replayFrames(int segmentNumber, EventSink sink) throws IOException {
+        return replayFrames(segmentNumber, Part.WHOLE, sink);
+    }
+
+    private Replay replayFrames(int segmentNumber, Part part, EventSink sink) throws IOException {
         SegmentId segment = files.segment(bucketId, segmentNumber);
         try (FrameSearch search = files.search(segment)) {
             String file = files.device().describe(segment.dataFile());
             Replay replay = new Replay(file, search, sink);
-            replay.run(SegmentEnd.of(files, segment));
+            Bookmark to = part.to();
+            replay.run(part.from(), to == null ? SegmentEnd.of(files, segment) : SegmentEnd.at(to));
             // The next start may not look here: an index that is bad now may be good then.
             if (!notes.saveIfPossible()) haveItReadAgain(segmentNumber);
             return replay;
@@ -226,12 +250,17 @@ final class SealedSegments implements SegmentEvents {
             this.replay = new LogReplay(file, replayed);
         }
 
-        /** Reads the segment up to its end, which is null if the next segment is missing. */
-        void run(@Nullable SegmentEnd known) throws IOException {
+        /**
+         * Reads the segment, or a part of it.
+         *
+         * @param from null for its beginning
+         * @param known the end; null if the next segment is missing
+         */
+        void run(@Nullable Bookmark from, @Nullable SegmentEnd known) throws IOException {
             long knownEnd = known == null ? UNKNOWN_LENGTH : known.dataEnd();
             boolean isEndKnown = knownEnd != UNKNOWN_LENGTH;
             end = isEndKnown ? knownEnd : search.lengthBytes();
-            long offset = SegmentHeader.LENGTH_BYTES;
+            long offset = from == null ? SegmentHeader.LENGTH_BYTES : goTo(from);
             while (offset < end) {
                 Verdict verdict = search.look(offset);
                 if (verdict == Verdict.VALID) {
@@ -255,6 +284,19 @@ final class SealedSegments implements SegmentEvents {
                                 known == null ? null : known.of(log.partitionId()),
                                 entry -> entry.addTo(sink, log.partitionId()));
                     });
+        }
+
+        /** Returns the offset from which on the frames are read. */
+        private long goTo(Bookmark bookmark) throws IOException {
+            replay.restore(bookmark);
+            for (long offset : bookmark.unconfirmed()) {
+                if (search.look(offset) == Verdict.VALID) {
+                    apply(search.frame());
+                } else {
+                    noteGap(offset, offset + FrameReader.HEADER_BYTES);
+                }
+            }
+            return bookmark.fileOffset();
         }
 
         private void noteGap(long offset, long gapEnd) throws IOException {

@@ -2,6 +2,7 @@ package io.sierra.storage.bucket;
 
 import io.sierra.storage.index.SegmentEvents;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.segment.Bookmark;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
@@ -50,6 +51,15 @@ final class SegmentEnd {
             end.read(files, next);
             next = successor(files, next);
         }
+        return end;
+    }
+
+    /** The end of a part of a segment. */
+    static SegmentEnd at(Bookmark bookmark) {
+        SegmentEnd end = new SegmentEnd();
+        end.dataEnd = bookmark.fileOffset();
+        bookmark.positions().forEach(end::add);
+        end.isComplete = true;
         return end;
     }
 

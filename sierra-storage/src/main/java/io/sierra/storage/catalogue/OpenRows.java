@@ -12,8 +12,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntPredicate;
 
 /**
- * Rows of the events that no file of the catalogue has yet: those of the open segment, and of a few
- * before it at most. They are read when somebody asks, and kept, so an append costs nothing and
+ * Rows of the events that no file of the catalogue has yet: those whose index is in memory, and a few more at most. They are read when somebody asks, and kept, so an append costs nothing and
  * each event is read once.
  */
 final class OpenRows {
@@ -49,12 +48,13 @@ final class OpenRows {
 
     /** Reads the events of these partitions that were confirmed since the last call. */
     synchronized void catchUp(IntPredicate partitions) throws IOException {
-        for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
+        EventRows added = new EventRows();
+        Map<Integer, Long> ends = new HashMap<>();
+ for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
             int id = partition.getKey();
             long first = next.getOrDefault(id, 0L);
             long end = partition.getValue().end();
             if (first >= end || !partitions.test(id)) continue;
-            EventRows added = new EventRows();
             var _ =
                     reader.scanPartition(
                             id,
@@ -65,14 +65,19 @@ final class OpenRows {
                                 added.add(event);
                                 return true;
                             });
-            added.drain().forEach(row -> rows.merge(row, row, OpenRows::merge));
-            next.put(id, end);
+            ends.put(id, end);
         }
+        RowCursor sorted = added.cursor();
+        for (Row row = sorted.next(); row != null; row = sorted.next()) {
+            Row own = row.copy();
+            rows.merge(own, own, Row::with);
+        }
+        next.putAll(ends);
     }
 
-    private static Row merge(Row older, Row newer) {
-        long[] values = older.kind().merge(older.values(), newer.values());
-        return new Row(older.kind(), older.name(), older.number(), values);
+    /** Adds the streams from one row up to another, exclusive, as they were at one instant. */
+    synchronized void count(Row first, Row end, RowTally tally) throws IOException {
+        tally.addStreams(rowsFrom(first), end);
     }
 
     /** All rows that are not of streams, as they were at one instant. */

@@ -5,17 +5,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Sorted rows in memory, in the format of a file: a third of their size as objects. */
+/** Sorted rows in memory, in the format of a file. */
 final class PackedRows {
     private final List<ByteBuffer> blocks = new ArrayList<>();
 
-    /** Packs rows, which are in ascending order. */
-    PackedRows(List<Row> rows) {
-        for (Row row : rows) {
-            if (blocks.isEmpty() || !RowBlock.put(blocks.getLast(), row)) {
-                blocks.add(RowBlock.newBuffer());
-                var _ = RowBlock.put(blocks.getLast(), row); // it fits into an empty one
-            }
+    /** Adds a row that comes after all others. */
+    void add(Row row) {
+        if (blocks.isEmpty() || !RowBlock.put(blocks.getLast(), row)) {
+            blocks.add(RowBlock.newBuffer());
+            row.putInto(blocks.getLast());
         }
     }
 

@@ -1,26 +1,69 @@
 package io.sierra.storage.catalogue;
 
 import io.sierra.storage.read.EventTally;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
  * A line of the catalogue: a key and what is known of it. Rows are compared by their keys alone:
  * kind, then name, then number, both unsigned.
  *
- * @param name in UTF-8; empty if the kind has none
- * @param number see {@link RowKind}
- * @param values as many as the kind says; empty in a row that is only looked for
+ * <p>A row is a view of its bytes as a block has them, so a merge copies most rows unread.
  */
-record Row(RowKind kind, byte[] name, long number, long[] values) implements Comparable<Row> {
+final class Row implements Comparable<Row> {
     static final byte[] NO_NAME = {};
-    static final long[] NO_VALUES = {};
+
+    /** Bytes before the name: the kind, and the length of the name. */
+    static final int HEAD_BYTES = 2;
 
     /** More than the days between now and any time that an event can have. */
     private static final long DAY_BIAS = 1 << 20;
 
+    private static final VarHandle LONG =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+    private final RowKind kind;
+    private final byte[] bytes;
+    private final int nameStart;
+
+    /** Offset of the number, which the values follow. */
+    private final int nameEnd;
+
+    private Row(RowKind kind, byte[] bytes, int nameStart, int nameEnd) {
+        this.kind = kind;
+        this.bytes = bytes;
+        this.nameStart = nameStart;
+        this.nameEnd = nameEnd;
+    }
+
+    /**
+     * A row with bytes of its own.
+     *
+     * @param name in UTF-8; empty if the kind has none. Of any length in a row that is looked for
+     * @param number see {@link RowKind}
+     * @param values as many as the kind says, or fewer if the others are 0
+     */
+    static Row of(RowKind kind, byte[] name, long number, long... values) {
+        byte[] bytes = Arrays.copyOf(name, name.length + (1 + kind.valueCount()) * Long.BYTES);
+        LONG.set(bytes, name.length, number);
+        Row row = new Row(kind, bytes, 0, name.length);
+        for (int i = 0; i < values.length; i++) row.setValue(i, values[i]);
+        return row;
+    }
+
+    /** The row that begins here; the bytes must not change. */
+    static Row at(byte[] bytes, int offset) {
+        int nameStart = offset + HEAD_BYTES;
+        int nameEnd = nameStart + Byte.toUnsignedInt(bytes[offset + 1]);
+        return new Row(RowKind.of(bytes[offset]), bytes, nameStart, nameEnd);
+    }
+
     /** The first row of a kind. */
     static Row firstOf(RowKind kind) {
-        return new Row(kind, NO_NAME, 0, NO_VALUES);
+        return of(kind, NO_NAME, 0);
     }
 
     /** The number of a day's row: first the day (UTC), then the partition. */
@@ -28,13 +71,58 @@ record Row(RowKind kind, byte[] name, long number, long[] values) implements Com
         return (EventTally.dayOf(timestampNanos) + DAY_BIAS) << Short.SIZE | partitionId;
     }
 
+    RowKind kind() {
+        return kind;
+    }
+
+    /** A copy of its name. */
+    byte[] name() {
+        return Arrays.copyOfRange(bytes, nameStart, nameEnd);
+    }
+
+    long number() {
+        return (long) LONG.get(bytes, nameEnd);
+    }
+
+    long value(int index) {
+        return (long) LONG.get(bytes, nameEnd + (1 + index) * Long.BYTES);
+    }
+
+    /** Changes a value of a row that nobody else has yet. */
+    void setValue(int index, long value) {
+        LONG.set(bytes, nameEnd + (1 + index) * Long.BYTES, value);
+    }
+
     int partitionId() {
-        return kind == RowKind.DAY ? Short.toUnsignedInt((short) number) : (int) number;
+        return Short.toUnsignedInt((short) number());
     }
 
     /** Day of this row, see {@link EventTally#dayOf}. */
     long day() {
-        return (number >>> Short.SIZE) - DAY_BIAS;
+        return (number() >>> Short.SIZE) - DAY_BIAS;
+    }
+
+    /** Bytes that it takes in a block. */
+    int lengthBytes() {
+        return HEAD_BYTES + nameEnd - nameStart + (1 + kind.valueCount()) * Long.BYTES;
+    }
+
+    void putInto(ByteBuffer block) {
+        block.put((byte) kind.code()).put((byte) (nameEnd - nameStart));
+        block.put(bytes, nameStart, lengthBytes() - HEAD_BYTES);
+    }
+
+    /** The same row with bytes of its own: it does not keep a whole block on the heap. */
+    Row copy() {
+        int end = nameStart + lengthBytes() - HEAD_BYTES;
+        return new Row(kind, Arrays.copyOfRange(bytes, nameStart, end), 0, nameEnd - nameStart);
+    }
+
+    /** What this row and one of the same key, of later events, say together. */
+    Row with(Row newer) {
+        Row both = newer.copy();
+        kind.addOlder(both, this);
+        return both;
     }
 
     boolean hasKeyOf(Row other) {
@@ -43,9 +131,11 @@ record Row(RowKind kind, byte[] name, long number, long[] values) implements Com
 
     @Override
     public int compareTo(Row other) {
-        int order = kind.compareTo(other.kind);
-        if (order == 0) order = Arrays.compareUnsigned(name, other.name);
-        return order != 0 ? order : Long.compareUnsigned(number, other.number);
+        if (kind != other.kind) return kind.compareTo(other.kind);
+        int order =
+                Arrays.compareUnsigned(
+                        bytes, nameStart, nameEnd, other.bytes, other.nameStart, other.nameEnd);
+        return order != 0 ? order : Long.compareUnsigned(number(), other.number());
     }
 
     @Override
@@ -55,6 +145,6 @@ record Row(RowKind kind, byte[] name, long number, long[] values) implements Com
 
     @Override
     public int hashCode() {
-        return 31 * Arrays.hashCode(name) + Long.hashCode(number * 31 + kind.code());
+        return 31 * Arrays.hashCode(name()) + Long.hashCode(number() * 31 + kind.code());
     }
 }

@@ -2,6 +2,7 @@ package io.sierra.storage.catalogue;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +16,6 @@ final class RowBlock {
     private static final int CHECKSUM_OFFSET = 0;
     private static final int END_OFFSET = CHECKSUM_OFFSET + Integer.BYTES;
     private static final int ROWS_OFFSET = END_OFFSET + Integer.BYTES;
-    private static final int ROW_HEAD_BYTES = 2 + Long.BYTES;
-
     private RowBlock() {}
 
     /** An empty block to put rows into. */
@@ -34,11 +33,8 @@ final class RowBlock {
 
     /** Puts a row; false if there is no room for it. */
     static boolean put(ByteBuffer block, Row row) {
-        int length = ROW_HEAD_BYTES + row.name().length + row.values().length * Long.BYTES;
-        if (block.remaining() < length) return false;
-        block.put((byte) row.kind().code()).put((byte) row.name().length).put(row.name());
-        block.putLong(row.number());
-        for (long value : row.values()) block.putLong(value);
+        if (block.remaining() < row.lengthBytes()) return false;
+        row.putInto(block);
         return true;
     }
 
@@ -53,7 +49,8 @@ final class RowBlock {
     /** Ends a block, ready to be written. */
     static void seal(ByteBuffer block, RowFileId id, long number) {
         block.putInt(END_OFFSET, block.position());
-        while (block.hasRemaining()) block.put((byte) 0);
+        Arrays.fill(block.array(), block.position(), LENGTH, (byte) 0);
+        block.position(LENGTH);
         block.putInt(CHECKSUM_OFFSET, checksum(block, id, number));
         block.flip();
     }
@@ -73,23 +70,20 @@ final class RowBlock {
         block.limit(end).position(ROWS_OFFSET);
     }
 
-    /** The next row; null after the last one. */
+    /** The next row, which shares the bytes of the block; null after the last one. */
     static @Nullable Row next(ByteBuffer block) {
         if (!block.hasRemaining()) return null;
-        RowKind kind = RowKind.of(block.get());
-        byte[] name = new byte[Byte.toUnsignedInt(block.get())];
-        block.get(name);
-        long number = block.getLong();
-        long[] values = new long[kind.valueCount()];
-        for (int i = 0; i < values.length; i++) values[i] = block.getLong();
-        return new Row(kind, name, number, values);
+        Row row = Row.at(block.array(), block.position());
+        block.position(block.position() + row.lengthBytes());
+        return row;
     }
 
     /** Checksum of the whole block, seeded with its place. */
     private static int checksum(ByteBuffer block, RowFileId id, long number) {
         ByteBuffer place = ByteBuffer.allocate(3 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         place.putLong((long) id.bucketId() << Integer.SIZE | id.firstSegment());
-        place.putLong(id.storeId().getLeastSignificantBits() ^ id.lastSegment()).putLong(number);
+        place.putLong(id.storeId().getLeastSignificantBits() ^ id.lastSegment());
+        place.putLong((long) id.partCode() << (Long.SIZE - Short.SIZE) | number);
         CRC32C crc = new CRC32C();
         crc.update(place.flip());
         crc.update(block.array(), END_OFFSET, LENGTH - END_OFFSET);

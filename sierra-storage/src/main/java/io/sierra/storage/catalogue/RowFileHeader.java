@@ -17,11 +17,12 @@ record RowFileHeader(RowFileId id, long blockCount, long firstNanos, long lastNa
     /** "CIDX". */
     static final int MAGIC = 0x58444943;
 
-    static final int VERSION = 1;
+    static final int VERSION = 2;
 
     static final int MAGIC_OFFSET = 0;
     static final int VERSION_OFFSET = MAGIC_OFFSET + Integer.BYTES;
-    static final int CHECKSUM_OFFSET = VERSION_OFFSET + 2 * Short.BYTES;
+    static final int PART_OFFSET = VERSION_OFFSET + Short.BYTES;
+    static final int CHECKSUM_OFFSET = PART_OFFSET + Short.BYTES;
     static final int BUCKET_ID_OFFSET = CHECKSUM_OFFSET + Integer.BYTES;
     static final int FIRST_SEGMENT_OFFSET = BUCKET_ID_OFFSET + Integer.BYTES;
     static final int LAST_SEGMENT_OFFSET = FIRST_SEGMENT_OFFSET + Integer.BYTES;
@@ -35,7 +36,7 @@ record RowFileHeader(RowFileId id, long blockCount, long firstNanos, long lastNa
     ByteBuffer encode() {
         ByteBuffer buffer = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         UUID store = id.storeId();
-        buffer.putInt(MAGIC).putShort((short) VERSION).putShort((short) 0).putInt(0);
+        buffer.putInt(MAGIC).putShort((short) VERSION).putShort((short) id.partCode()).putInt(0);
         buffer.putInt(id.bucketId()).putInt(id.firstSegment()).putInt(id.lastSegment());
         buffer.putLong(store.getMostSignificantBits()).putLong(store.getLeastSignificantBits());
         buffer.putLong(blockCount).putLong(firstNanos).putLong(lastNanos);
@@ -62,7 +63,8 @@ record RowFileHeader(RowFileId id, long blockCount, long firstNanos, long lastNa
                 buffer.remaining() == LENGTH
                         && buffer.getInt(MAGIC_OFFSET) == MAGIC
                         && buffer.getShort(VERSION_OFFSET) == VERSION
-                        && buffer.getInt(CHECKSUM_OFFSET) == checksum(buffer);
+                        && buffer.getShort(PART_OFFSET) == id.partCode()
+ && buffer.getInt(CHECKSUM_OFFSET) == checksum(buffer);
         if (!isWhole) return null;
         UUID store =
                 new UUID(
@@ -73,7 +75,7 @@ record RowFileHeader(RowFileId id, long blockCount, long firstNanos, long lastNa
                         store,
                         buffer.getInt(BUCKET_ID_OFFSET),
                         buffer.getInt(FIRST_SEGMENT_OFFSET),
-                        buffer.getInt(LAST_SEGMENT_OFFSET));
+                        buffer.getInt(LAST_SEGMENT_OFFSET), id.part(), id.endsSegment());
         return found.equals(id)
                 ? new RowFileHeader(
                         id,

@@ -19,9 +19,15 @@ enum RowKind {
 
     /**
      * Name of a stream in partition {@code number}: high and low half of its partition key, its
-     * last version, the time of its last event.
+     * last version, the time of its last event, its {@link #WEIGHT}.
      */
-    STREAM(4, 4);
+    STREAM(4, 5),
+
+    /** Streams that begin in earlier blocks of the file, and their events: see {@link RowSums}. */
+    SUM(5, 2);
+
+    /** Value of a stream's row: twice the events that it stands for, plus 1 if it begins here. */
+    static final int WEIGHT = 4;
 
     private final int code;
     private final int valueCount;
@@ -48,16 +54,29 @@ enum RowKind {
             case 2 -> NAME;
             case 3 -> DAY;
             case 4 -> STREAM;
+            case 5 -> SUM;
             default -> throw new IllegalArgumentException("there is no row of kind " + code);
         };
     }
 
-    /** Merges the values of two rows of one key; the segments of {@code newer} are newer. */
-    long[] merge(long[] older, long[] newer) {
-        return switch (this) {
-            case SEGMENT, STREAM -> newer;
-            case PARTITION -> new long[] {newer[0], older[1] + newer[1], older[2] + newer[2]};
-            case NAME, DAY -> new long[] {older[0] + newer[0]};
-        };
+    /** Lets a row say, too, what one of the same key says about earlier events. */
+    void addOlder(Row row, Row older) {
+        switch (this) {
+            case SEGMENT -> {
+                row.setValue(0, Math.min(row.value(0), older.value(0)));
+                row.setValue(1, Math.max(row.value(1), older.value(1)));
+            }
+            case PARTITION -> {
+                add(row, older, 1);
+                add(row, older, 2);
+            }
+            case NAME, DAY -> add(row, older, 0);
+            case STREAM -> add(row, older, WEIGHT);
+            case SUM -> throw new IllegalStateException("sums are of one file");
+        }
+    }
+
+    private static void add(Row row, Row older, int index) {
+        row.setValue(index, row.value(index) + older.value(index));
     }
 }

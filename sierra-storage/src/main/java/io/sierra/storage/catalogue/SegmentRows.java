@@ -4,24 +4,19 @@ import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the rows of a segment from its frames. */
+/** Makes the rows of a segment, or of a part of it, from its frames. */
 final class SegmentRows {
-    /** More are packed: segments of older versions may have a million events. */
-    private static final int MAX_UNPACKED_ROWS = 100_000;
-
     private static final Logger LOG = LoggerFactory.getLogger(SegmentRows.class);
 
     private static final int CANCEL_CHECK_MASK = 0xFFF;
 
     private final int segment;
     private final BooleanSupplier cancelled;
-    private final List<RowCursor> parts = new ArrayList<>();
+    
     private final EventRows rows = new EventRows();
 
     /**
@@ -35,7 +30,7 @@ final class SegmentRows {
     }
 
     /**
-     * Reads all frames of the segment, and shows the rows. Damaged frames are left out: their
+     * Reads frames of the segment, and shows the rows. Damaged frames are left out: their
      * events cannot be read until a repair, which has the rows made again.
      *
      * @param locations of the frames with confirmed events, ascending
@@ -52,10 +47,8 @@ final class SegmentRows {
             } catch (CorruptSegmentException e) {
                 LOG.warn("left out of the list of streams: {}", e.getMessage());
             }
-            if (rows.size() > MAX_UNPACKED_ROWS) parts.add(new PackedRows(rows.drain()).cursor());
-        }
-        parts.add(new PackedRows(rows.drain()).cursor());
-        parts.add(new PackedRows(List.of(rows.ofSegment(segment))).cursor());
-        return new MergedRows(parts);
+            }
+ rows.addSegment(segment);
+ return rows.cursor();
     }
 }

@@ -40,8 +40,8 @@ final class BucketCheck {
     /**
      * A check of a bucket.
      *
-     * @param indexes compares the indexes; null to verify only their checksums and to leave the
-     *     open segment out
+     * @param indexes compares the indexes; null to verify only their checksums and to read of the
+     *     open segment only what a start does not
      * @param running whether a server has the store
      */
     BucketCheck(
@@ -66,7 +66,7 @@ final class BucketCheck {
         }
         long streams = 0;
         if (indexes != null) {
-            streams = indexes.end(list.size(), logs);
+            streams = indexes.end(logs);
         } else {
             verifyRuns();
         }
@@ -79,7 +79,14 @@ final class BucketCheck {
         List<SegmentFile> list = files.segments(bucketId);
         lastSegment = list.size() - 1;
         SegmentFile segment = list.get(segmentNumber);
-        if (segment.kind() == SegmentFile.Kind.SEALED && beginsWithCheckpoint(segment)) {
+        if (segment.kind() == SegmentFile.Kind.OPEN) {
+            SegmentFile marked = files.beforeLastBookmark(segment);
+            if (marked != null && beginsWithCheckpoint(segment)) {
+                logs.adoptNextCheckpoint();
+                checkFrames(marked, files.describe(segment.id().dataFile()));
+                logs.end().forEach(listener::found);
+            }
+        } else if (segment.kind() == SegmentFile.Kind.SEALED && beginsWithCheckpoint(segment)) {
             logs.adoptNextCheckpoint();
             checkFrames(segment, files.describe(segment.id().dataFile()));
             SegmentFile next = list.get(segmentNumber + 1);
@@ -113,8 +120,9 @@ final class BucketCheck {
         switch (segment.kind()) {
             case SEALED -> checkFrames(segment, file);
             case OPEN -> {
-                if (indexes != null) {
-                    checkFrames(segment, file);
+                SegmentFile wanted = indexes == null ? files.beforeLastBookmark(segment) : segment;
+                if (wanted != null) {
+                    checkFrames(wanted, file);
                 } else {
                     checkBeginning(segment, file);
                 }

@@ -85,6 +85,11 @@ public final class FrameScan implements AutoCloseable {
         search.expectLossFrom(fileOffset);
     }
 
+    /** See {@link FrameSearch#expectFramesUpTo}. */
+    void expectFramesUpTo(long fileOffset) {
+        search.expectFramesUpTo(fileOffset);
+    }
+
     /**
      * Takes the next step.
      *

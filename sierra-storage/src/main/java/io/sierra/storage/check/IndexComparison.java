@@ -3,6 +3,7 @@ package io.sierra.storage.check;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.check.Finding.Kind;
 import io.sierra.storage.check.Finding.LostVersions;
+import io.sierra.storage.index.Bookmarks;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexCheck;
 import io.sierra.storage.index.IndexCheck.Problem;
@@ -15,6 +16,7 @@ import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -43,7 +45,7 @@ final class IndexComparison implements AutoCloseable {
     private final IndexCheck check;
     private final Sources sources;
     private final Set<StreamKey> reported = new HashSet<>();
-    private final Set<Integer> bad = new HashSet<>();
+    private final RunComparison runs;
 
     /** Events that are lost for good, by segment. */
     private final NavigableMap<Integer, Long> acceptedEvents = new TreeMap<>();
@@ -71,6 +73,7 @@ final class IndexComparison implements AutoCloseable {
         this.listener = listener;
         this.check = new IndexCheck(files.device(), SegmentId.bucketDirectory(bucketId));
         this.sources = new Sources(check);
+        this.runs = new RunComparison(files, bucketId, check, sources, running, listener);
     }
 
     static Finding findingOf(StoreFiles files, Problem problem) {
@@ -96,28 +99,53 @@ final class IndexComparison implements AutoCloseable {
                 whole
                         ? check.compareSegment(index, dataEnd)
                         : check.verifyChecksums(new Run(segment, segment), listener::read);
-        boolean absent = problems.stream().anyMatch(Problem::missing);
-        if (!absent) {
-            missing.forEach(this::report); // later ones have been written
-            missing.clear();
+        if (whole) {
+            runs.note(index);
+        }
+        boolean isSource = whole && problems.isEmpty() && addFiles(segment);
+        boolean isInRun = runs.covers(segment);
+        if (isInRun || problems.stream().noneMatch(Problem::missing)) {
+            reportMissing(); // later ones have been written
         }
         for (Problem problem : problems) {
-            if (problem.missing()) {
-                missing.add(new BadIndex(problem, new Run(segment, segment)));
-            } else {
+            if (!problem.missing()) {
                 report(new BadIndex(problem, new Run(segment, segment)));
+            } else if (!isInRun) {
+                missing.add(new BadIndex(problem, new Run(segment, segment)));
             }
         }
-        if (whole && problems.isEmpty()) {
-            sources.add(files.device(), segment);
-        } else {
-            bad.add(segment);
+        if (!isSource && !runs.standFor(segment)) {
             Device device = scratch.device();
             device.createDirectories(
                     SegmentId.segmentsDirectory(bucketId) + "/%010d".formatted(segment));
             check.writeSegment(device, index, dataEnd);
             sources.add(device, segment);
         }
+    }
+
+    /** Adds the files of a segment to the sources, unless a server has merged them meanwhile. */
+    private boolean addFiles(int segment) throws IOException {
+        try {
+            sources.add(files.device(), segment);
+            return true;
+        } catch (NoSuchFileException _) {
+            return false;
+        }
+    }
+
+    /** Reports the missing indexes, but for those that are in parts or were merged since. */
+    private void reportMissing() throws IOException {
+        String bucketDirectory = SegmentId.bucketDirectory(bucketId);
+        for (BadIndex index : missing) {
+            int segment = index.segments().firstSegment();
+            // Asked in the order in which a server moves an index.
+            if (!new Bookmarks(files.device(), bucketDirectory, segment).hasParts()
+                    && !files.device().exists(index.problem().path())
+                    && !runs.covers(segment)) {
+                report(index);
+            }
+        }
+        missing.clear();
     }
 
     private void report(BadIndex bad) {
@@ -178,9 +206,9 @@ final class IndexComparison implements AutoCloseable {
      * @param logs is told which versions of streams are missing
      * @return how many streams there are
      */
-    long end(int segmentCount, LogCheck logs) throws IOException {
+    long end(LogCheck logs) throws IOException {
         noteMissing();
-        compareRuns(segmentCount);
+        runs.compareAll();
         VersionGaps gaps = new VersionGaps(logs);
         sources.forEachStream(gaps, listener::read);
         sources.forEachEqualId(this::checkPair, listener::read);
@@ -199,33 +227,6 @@ final class IndexComparison implements AutoCloseable {
                                         .formatted(
                                                 files.describe(directory),
                                                 running ? "" : "; the next start does it")));
-    }
-
-    /** The files of a run are made one after the other, and a stop may come in between. */
-    private void noteMissingInRun(Problem problem) {
-        listener.noted(
-                "the merged index %s is not written yet; the next start does it"
-                        .formatted(files.describe(problem.path())));
-    }
-
-    private void compareRuns(int segmentCount) throws IOException {
-        for (Run run : check.runs()) {
-            boolean comparable =
-                    run.lastSegment() < segmentCount
-                            && bad.stream()
-                                    .noneMatch(
-                                            s -> run.firstSegment() <= s && s <= run.lastSegment());
-            List<Problem> problems =
-                    comparable
-                            ? check.compareRun(run, listener::read)
-                            : check.verifyChecksums(run, listener::read);
-            problems.stream()
-                    .filter(problem -> !problem.missing())
-                    .forEach(problem -> report(new BadIndex(problem, run)));
-            if (!running) { // it merges runs into larger ones and deletes them
-                problems.stream().filter(Problem::missing).forEach(this::noteMissingInRun);
-            }
-        }
     }
 
     /** Versions of each stream, over all segments. */

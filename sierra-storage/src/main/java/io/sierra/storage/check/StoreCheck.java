@@ -7,7 +7,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.function.Predicate;
 
 /** Checks a whole store, several buckets at a time. A server may have it open and go on. */
 public final class StoreCheck {
@@ -31,26 +30,33 @@ public final class StoreCheck {
 
     /** Bytes that {@link #verify} has to read, as far as is known. */
     public static long bytesToVerify(StoreFiles files) throws IOException {
-        return bytesOf(files, SegmentFile::hasFrames);
+        return bytesOf(files, /* isVerify= */ true);
     }
 
     /** Bytes that {@link #scrub()} has to read, as far as is known. */
     public static long bytesToScrub(StoreFiles files) throws IOException {
-        return bytesOf(files, segment -> segment.kind() == SegmentFile.Kind.SEALED);
+        return bytesOf(files, /* isVerify= */ false);
     }
 
-    /** Bytes of some segments, and of all indexes. */
-    private static long bytesOf(StoreFiles files, Predicate<SegmentFile> segments)
+    /**
+     * Bytes of the segments and of all indexes.
+     *
+     * @param isVerify false for the scrub, which ends at the last bookmark of an open segment
+     */
+    private static long bytesOf(StoreFiles files, boolean isVerify)
             throws IOException {
         long bytes = 0;
         for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
             for (SegmentFile segment : files.segments(bucket)) {
-                if (segments.test(segment)) {
-                    bytes += segment.dataBytes();
+                boolean isCut = segment.kind() == SegmentFile.Kind.OPEN && !isVerify;
+                SegmentFile read = isCut ? files.beforeLastBookmark(segment) : segment;
+                if (read != null && read.hasFrames()) {
+                    bytes += read.dataBytes();
                 }
                 bytes += files.lengthOf(segment.indexFiles());
             }
-            bytes += files.lengthOf(files.runFiles(bucket));
+            // A run is checked, and then read again for a look across its segments.
+            bytes += (isVerify ? 2 : 1) * files.lengthOf(files.runFiles(bucket));
         }
         return bytes;
     }
@@ -71,7 +77,7 @@ public final class StoreCheck {
     }
 
     /**
-     * Reads the sealed segments from the disk, one bucket after the other: every frame and the
+     * Reads from the disk all that a start does not, one bucket after the other: every frame and the
      * logs, and the checksums of the indexes.
      */
     public CheckCounts scrub() throws IOException {
@@ -88,8 +94,8 @@ public final class StoreCheck {
     }
 
     /**
-     * Does the same for one sealed segment and its index, as far as the segment itself shows its
-     * losses: nothing is found if its checkpoint is damaged, or if it is not sealed.
+     * Does the same for one segment and its index, as far as the segment itself shows its
+     * losses: nothing is found if its checkpoint is damaged, or after the last bookmark.
      */
     public CheckCounts scrub(int bucketId, int segmentNumber) throws IOException {
         return new BucketCheck(files, bucketId, null, files.holder().isPresent(), listener)

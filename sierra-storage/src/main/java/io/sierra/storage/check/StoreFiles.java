@@ -4,6 +4,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.bucket.DamageNotes;
 import io.sierra.storage.check.SegmentFile.Kind;
+import io.sierra.storage.index.Bookmarks;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -327,6 +328,19 @@ public final class StoreFiles implements AutoCloseable {
         }
     }
 
+    /** The frames of an open segment that no start reads any more; null if there are none. */
+    @Nullable SegmentFile beforeLastBookmark(SegmentFile open) throws IOException {
+        long end = provenEnd(open.id());
+        return end == 0
+                ? null
+                : new SegmentFile(open.id(), open.kind(), end, open.lengthBytes(), open.indexFiles());
+    }
+
+    private long provenEnd(SegmentId id) throws IOException {
+        return new Bookmarks(device, SegmentId.bucketDirectory(id.bucketId()), id.segmentNumber())
+                .provenEnd();
+    }
+
     /** Walks over the frames of a segment, from the first on. */
     public FrameScan scan(SegmentFile segment) throws IOException {
         return scan(segment, false, _ -> {});
@@ -347,9 +361,9 @@ public final class StoreFiles implements AutoCloseable {
     private FrameScan newScan(SegmentId id, long dataEnd, boolean uncached, LongConsumer bytesRead)
             throws IOException {
         long unread = dataEnd == SegmentFile.UNKNOWN_END ? unreadOffset(id) : -1;
+        long provenEnd = dataEnd == SegmentFile.UNKNOWN_END ? provenEnd(id) : 0;
         String path = id.dataFile();
-        DeviceFile file =
-                uncached ? device.openUncachedForReading(path) : device.openForReading(path);
+ DeviceFile file = uncached ? device.openUncachedForReading(path) : device.openForReading(path);
         FrameScan scan =
                 new FrameScan(
                         id,
@@ -357,6 +371,7 @@ public final class StoreFiles implements AutoCloseable {
                         new FileWindow(file, bytesRead, FileWindow.CHUNK_BYTES),
                         dataEnd);
         scan.expectLossFrom(unread);
+        scan.expectFramesUpTo(provenEnd);
         return scan;
     }
 

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the index files of one bucket against their expected contents, without a {@link
@@ -88,7 +89,7 @@ public final class IndexCheck {
         List<Problem> problems = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {
             IndexFileId id = idOf(kind, index.segmentNumber(), index.segmentNumber());
-            compare(id, () -> write(comparing(_ -> {}), id, index, dataLengthBytes))
+            compare(id, () -> comparing(_ -> {}).write(id, index, dataLengthBytes))
                     .ifPresent(problems::add);
         }
         return problems;
@@ -99,64 +100,56 @@ public final class IndexCheck {
             throws IOException {
         for (IndexKind kind : IndexKind.values()) {
             IndexFileId id = idOf(kind, index.segmentNumber(), index.segmentNumber());
-            write(new IndexWriting(target, () -> false), id, index, dataLengthBytes);
+            new IndexWriting(target, () -> false).write(id, index, dataLengthBytes);
         }
     }
 
-    private static void write(
-            IndexWriting writing, IndexFileId id, OpenIndex index, long dataLengthBytes)
-            throws IOException {
-        int segment = index.segmentNumber();
-        if (id.kind() == IndexKind.EVENT) {
-            writing.writeEvents(
-                    IndexFileHeader.of(id, dataLengthBytes, index.eventCount(), 0),
-                    () -> index.events().cursor(segment));
-        } else {
-            OpenSeries series = index.series(id.kind());
-            writing.writeSeries(
-                    IndexFileHeader.of(id, dataLengthBytes, series.count(), series.postingCount()),
-                    () -> series.cursor(segment));
-        }
-    }
-
-    /** Runs that have a directory, whole or not. */
+    /** Runs that have a directory, whole or not; the longest first. */
     public List<Run> runs() throws IOException {
-        return device.list(IndexPaths.runs(bucketDirectory)).stream()
-                .flatMap(name -> IndexPaths.parseRunName(name).stream())
+        return IndexPaths.listRuns(device, bucketDirectory).stream()
                 .map(range -> new Run(range.first(), range.last()))
                 .toList();
     }
 
     /**
-     * Compares a run with the indexes of its segments, which have been found to be good.
+     * Checks a run in itself: checksums, the order of its entries, and that header, filter and
+     * postings are those of these entries.
      *
+     * @param sources get the run if it is good
+     * @param problems take what is wrong
      * @param bytesRead takes the number of bytes of the run after each read
+     * @return null if something is wrong
      */
-    public List<Problem> compareRun(Run run, LongConsumer bytesRead) throws IOException {
-        List<Problem> problems = new ArrayList<>();
-        try (Sources sources = new Sources(this)) {
-            for (int segment = run.firstSegment(); segment <= run.lastSegment(); segment++) {
-                sources.add(device, segment);
-            }
-            for (IndexKind kind : IndexKind.values()) {
-                IndexFileId id = idOf(kind, run.firstSegment(), run.lastSegment());
-                compare(id, () -> write(comparing(bytesRead), id, sources))
+    public @Nullable CheckedRun open(
+            Run run, Sources sources, List<Problem> problems, LongConsumer bytesRead)
+            throws IOException {
+        problems.addAll(verifyChecksums(run, bytesRead));
+        if (!problems.isEmpty()) return null;
+        SegmentRange range = new SegmentRange(run.firstSegment(), run.lastSegment());
+        try {
+            List<IndexFile> files = sources.map(device, range);
+            CheckedRun checked = new CheckedRun(range, files);
+            for (IndexFile file : files) {
+                IndexFileId id = file.header().id();
+                compare(id, () -> comparing(_ -> {}).write(id, List.of(file), 0))
                         .ifPresent(problems::add);
             }
+            if (!problems.isEmpty()) return null;
+            sources.add(checked);
+            return checked;
+        } catch (NoSuchFileException _) {
+            problems.add(missing(idOf(IndexKind.EVENT, range.first(), range.last())));
+        } catch (CorruptIndexException e) {
+            problems.add(problem(e.file(), 0, String.valueOf(e.getMessage())));
         }
-        return problems;
+        return null;
     }
 
-    private static void write(IndexWriting writing, IndexFileId id, Sources sources)
-            throws IOException {
-        IndexFileHeader header =
-                IndexFileHeader.of(
-                        id, 0, sources.entryCount(id.kind()), sources.postingCount(id.kind()));
-        if (id.kind() == IndexKind.EVENT) {
-            writing.writeEvents(header, () -> new MergedEvents(sources.events()));
-        } else {
-            writing.writeSeries(header, () -> new MergedSeries(sources.series(id.kind())));
-        }
+    /** The problem of a run that has other entries than the frames of a segment give. */
+    public Problem differenceOf(SegmentRange run, int segment) {
+        String directory = IndexPaths.directory(bucketDirectory, run.first(), run.last());
+        return new Problem(
+                directory, 0, "its entries are not those of the frames in segment " + segment, false);
     }
 
     private interface Writing {
@@ -182,7 +175,7 @@ public final class IndexCheck {
         return isGone(id) ? missing(id) : new Problem(id.path(), fileOffset, text, false);
     }
 
-    /** Whether the file is deleted: a server cuts merged indexes off after that. */
+    /** Whether the file is deleted: a server has merged it. */
     private boolean isGone(IndexFileId id) {
         try {
             return !device.exists(id.path());
@@ -196,7 +189,7 @@ public final class IndexCheck {
     }
 
     private Optional<Problem> headerProblem(IndexFileId id) throws IOException {
-        // Read, not mapped: the server may cut the file off.
+        
         try (DeviceFile file = device.openForReading(id.path())) {
             ByteBuffer header = ByteBuffer.allocate(IndexFileHeader.LENGTH);
             file.read(header, 0);
@@ -243,23 +236,24 @@ public final class IndexCheck {
      * Shows the index entries of a sealed segment, whether the frames are there or not: first the
      * sequences of all partitions, then the versions of all streams, each by key, then number.
      *
-     * @return whether its files are whole; if not, nothing is shown
+     * @return whether its files, or those of a run with it, are whole; if not, nothing is shown
      */
     public boolean showSegment(int segment, NumberVisitor sequences, NumberVisitor versions)
             throws IOException {
-        if (!verifyChecksums(new Run(segment, segment), _ -> {}).isEmpty()) {
-            return false;
-        }
-        try (Sources sources = new Sources(this)) {
-            sources.add(device, segment);
-            for (IndexFile file : sources.filesOf(IndexKind.PARTITION)) {
-                new SeriesIndexFile(file).forEach(sequences);
+        List<Run> places = new ArrayList<>(List.of(new Run(segment, segment)));
+        places.addAll(runs().reversed());
+        for (Run place : places) {
+            SegmentRange range = new SegmentRange(place.firstSegment(), place.lastSegment());
+            if (range.contains(segment) && verifyChecksums(place, _ -> {}).isEmpty()) {
+                try (Sources sources = new Sources(this)) {
+                    List<IndexFile> files = sources.map(device, range);
+                    new SeriesIndexFile(files.get(IndexKind.PARTITION.ordinal())).forEach(segment, sequences);
+                    new SeriesIndexFile(files.get(IndexKind.STREAM.ordinal())).forEach(segment, versions);
+                }
+                return true;
             }
-            for (IndexFile file : sources.filesOf(IndexKind.STREAM)) {
-                new SeriesIndexFile(file).forEach(versions);
-            }
         }
-        return true;
+        return false;
     }
 
     /** Reads whole blocks, whose length suits {@link Device#MAX_BLOCK_BYTES}. */

@@ -12,8 +12,16 @@ import java.nio.file.NoSuchFileException;
  * @param bucketDirectory on the device
  * @param firstSegment first segment that it covers
  * @param lastSegment last one, inclusive; the same for the index of one segment
+ * @param part number of the {@link Part} of that segment, or {@link #NO_PART}
  */
-record IndexFileId(String bucketDirectory, IndexKind kind, int firstSegment, int lastSegment) {
+record IndexFileId(
+        String bucketDirectory, IndexKind kind, int firstSegment, int lastSegment, int part) {
+    /** Stands for all events of the segments. */
+    static final int NO_PART = -1;
+
+    IndexFileId(String bucketDirectory, IndexKind kind, int firstSegment, int lastSegment) {
+        this(bucketDirectory, kind, firstSegment, lastSegment, NO_PART);
+    }
 
     boolean isOfOneSegment() {
         return firstSegment == lastSegment;
@@ -21,8 +29,8 @@ record IndexFileId(String bucketDirectory, IndexKind kind, int firstSegment, int
 
     String path() {
         return IndexPaths.directory(bucketDirectory, firstSegment, lastSegment)
-                + "/"
-                + kind.fileName();
+                + (part == NO_PART ? "/" : "/" + IndexPaths.partName(part) + ".")
+ + kind.fileName();
     }
 
     /** Name while it is written. */
@@ -37,7 +45,7 @@ record IndexFileId(String bucketDirectory, IndexKind kind, int firstSegment, int
     /** Seed of every checksum, so that a block of another file does not verify. */
     long seed() {
         long segments = (long) firstSegment << Integer.SIZE | lastSegment;
-        return IndexHash.mix(bucketHash() + kind.magic()) ^ IndexHash.mix(segments);
+        return IndexHash.mix(bucketHash() + kind.magic()) ^ IndexHash.mix(segments) ^ IndexHash.mix(part - NO_PART);
     }
 
     /**

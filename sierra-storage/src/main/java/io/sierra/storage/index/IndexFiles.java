@@ -5,6 +5,8 @@ import io.sierra.storage.io.MappingCache;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Rebuilds the index files of a bucket that nobody has open. */
 public final class IndexFiles {
@@ -22,14 +24,24 @@ public final class IndexFiles {
     }
 
     /**
-     * Whether a segment has an index file, good or bad. It gets one after its successor has a
+     * Whether a segment has an index file, good or bad, or is in a run. It gets one after its successor has a
      * durable beginning, and not before.
      */
     public static boolean exist(Device device, String bucketDirectory, int segment)
             throws IOException {
         // The names suffice: the files themselves may be damaged, and are not needed for this.
         List<String> names = device.list(IndexPaths.directory(bucketDirectory, segment, segment));
-        return Arrays.stream(IndexKind.values()).map(IndexKind::fileName).anyMatch(names::contains);
+        return Arrays.stream(IndexKind.values()).map(IndexKind::fileName).anyMatch(names::contains)
+                || names.contains(Bookmarks.END)
+                || runOf(device, bucketDirectory, segment).isPresent();
+    }
+
+    /** The longest run that has a directory and covers a segment. */
+    public static Optional<SegmentRange> runOf(Device device, String bucketDirectory, int segment)
+            throws IOException {
+        return IndexPaths.listRuns(device, bucketDirectory).stream()
+                .filter(run -> run.contains(segment))
+                .findFirst();
     }
 
     /**
@@ -42,13 +54,10 @@ public final class IndexFiles {
         device.syncDirectory(IndexPaths.directory(bucketDirectory, segment, segment));
     }
 
-    /**
-     * Deletes the merged indexes. Those of segments hold the same, and are merged again when the
-     * store is opened.
-     */
-    public void deleteRuns() throws IOException {
+    /** Deletes runs. Their segments need indexes of their own then, which a start merges again. */
+    public void deleteRuns(Predicate<SegmentRange> isWanted) throws IOException {
         for (SegmentRange run : store.listRuns()) {
-            store.deleteRun(run);
+            if (isWanted.test(run)) store.deleteRun(run);
         }
     }
 
@@ -58,6 +67,6 @@ public final class IndexFiles {
      */
     public void rebuild(int segmentNumber) throws IOException {
         store.deleteTemporaries(segmentNumber);
-        store.rebuildSegment(segmentNumber, _ -> {}).discard();
+        store.rebuild(segmentNumber, Part.WHOLE, _ -> {}).discard();
     }
 }

@@ -1,5 +1,9 @@
 package io.sierra.storage.index;
 
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -7,9 +11,15 @@ import java.util.regex.Pattern;
 /** Paths of the index files of a bucket. */
 final class IndexPaths {
     static final String TEMPORARY_SUFFIX = ".tmp";
+    static final String PART_PREFIX = "part-";
 
     private static final int SEGMENT_DIGITS = 10;
     private static final Pattern RUN_NAME = Pattern.compile("(\\d{10})-(\\d{10})");
+
+    private static final Comparator<SegmentRange> LONGEST_FIRST =
+            Comparator.comparingInt(SegmentRange::length)
+                    .reversed()
+                    .thenComparingInt(SegmentRange::first);
 
     private IndexPaths() {}
 
@@ -23,6 +33,19 @@ final class IndexPaths {
     /** Directory that holds the runs. */
     static String runs(String bucketDirectory) {
         return bucketDirectory + "/runs";
+    }
+
+    /** Beginning of the names of a part's files. */
+    static String partName(int number) {
+        return PART_PREFIX + number;
+    }
+
+    /** Runs of a bucket that have a directory, whole or not; the longest first. */
+    static List<SegmentRange> listRuns(Device device, String bucketDirectory) throws IOException {
+        return device.list(runs(bucketDirectory)).stream()
+                .flatMap(name -> parseRunName(name).stream())
+                .sorted(LONGEST_FIRST)
+                .toList();
     }
 
     static String runName(int firstSegment, int lastSegment) {

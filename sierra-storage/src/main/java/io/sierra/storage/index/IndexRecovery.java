@@ -2,28 +2,39 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.segment.Bookmark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Opens the indexes of a bucket in two steps. The first opens existing ones, which is quick; the
  * second rebuilds missing or bad ones, which takes as long as reading those segments.
  *
  * <p>Nothing can be looked up before both are done: a segment whose index is missing may have lost
- * entries, and only reading it tells. The index of a segment that a run covers is skipped here: it
- * is needed, and rebuilt if need be, only when the run has to be rebuilt. For one thread at a time.
+ * entries, and only reading it tells.  For one thread at a time.
  */
 public final class IndexRecovery implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(IndexRecovery.class);
+
     private final BucketIndex index;
     private final TableRecovery tables;
     private final SegmentEvents frames;
+    private final int openSegment;
+    /** Tables of the open segment that this start has written, and that have no bookmark yet. */
+    private final List<SealedTable> unmarked = new ArrayList<>();
+
+    private boolean canCut = true;
     private boolean finished;
 
-    private IndexRecovery(BucketIndex index, TableRecovery tables, SegmentEvents frames) {
+    private IndexRecovery(BucketIndex index, TableRecovery tables, SegmentEvents frames, int openSegment) {
+ this.openSegment = openSegment;
         this.index = index;
         this.tables = tables;
         this.frames = frames;
@@ -47,21 +58,69 @@ public final class IndexRecovery implements AutoCloseable {
             throws IOException {
         BucketIndex index = new BucketIndex(device, mappings, bucketDirectory, frames, options);
         TableRecovery tables = TableRecovery.begin(index.store(), sealedSegments);
-        return new IndexRecovery(index, tables, frames);
+        return new IndexRecovery(index, tables, frames, sealedSegments);
+    }
+
+    /** An empty index for the rest of the open segment after the parts that have tables. */
+    public OpenIndex beginOpenPart() {
+        return new OpenIndex(openSegment, tables.openPart());
+    }
+
+    /**
+     * Writes the index of the open segment so far, which is too much for the heap: its tables were
+     * lost, or it is of an older release or a backup.
+     *
+     * @param bookmark from which on the frames are yet to be read
+     * @return the index that takes further events: the same one if the disk refuses
+     */
+    public OpenIndex cut(OpenIndex open, Supplier<Bookmark> bookmark) {
+        if (!canCut) return open;
+        try {
+            SealedTable table = index.store().writeUnmarked(open, bookmark.get());
+            tables.addOpenPart(table);
+            unmarked.add(table);
+            return beginOpenPart();
+        } catch (IOException e) {
+            log.warn("the index of segment {} stays in memory: {}", openSegment, e.toString());
+            canCut = false;
+            return open;
+        }
+    }
+
+    /** Notes that all frames of the open segment are durable, so that they may have bookmarks. */
+    public void onDurable() {
+        try {
+            for (SealedTable table : unmarked) index.store().mark(table);
+        } catch (IOException e) {
+            log.warn("the next start reads segment {} again: {}", openSegment, e.toString());
+        }
+        unmarked.clear();
     }
 
     /** Approximate number of bytes that the second step reads; 0 if there is nothing to do. */
     public long plannedBytes() throws IOException {
         long bytes = 0;
-        for (int segment : segmentsToRead()) {
+        for (TableRecovery.Unindexed unindexed : toRead()) {
             // A segment without anything to read is work, too.
-            bytes += Math.max(1, frames.replayBytes(segment));
+            bytes += Math.max(1, endOf(unindexed) - unindexed.part().startOffset());
         }
         return bytes;
     }
 
+    private long endOf(TableRecovery.Unindexed unindexed) throws IOException {
+        Part part = unindexed.part();
+        Bookmark to = part.to();
+        if (to != null) return to.fileOffset();
+        int segment = unindexed.segment();
+        return part.isWhole() ? frames.replayBytes(segment) : frames.dataLengthBytes(segment);
+    }
+
     /** Segments that the second step has to read. */
     public List<Integer> segmentsToRead() {
+        return toRead().stream().map(TableRecovery.Unindexed::segment).distinct().toList();
+    }
+
+    private List<TableRecovery.Unindexed> toRead() {
         return Stream.of(tables.missing(), tables.waiting()).flatMap(List::stream).toList();
     }
 
@@ -97,9 +156,9 @@ public final class IndexRecovery implements AutoCloseable {
         List<OpenIndex> inMemory = new ArrayList<>();
         boolean areMade = false;
         try {
-            for (int segment : tables.waiting()) {
-                OpenIndex waiting = new OpenIndex(segment);
-                waiting.seal(index.store().replay(segment, waiting, read));
+            for (TableRecovery.Unindexed next : tables.waiting()) {
+                OpenIndex waiting = new OpenIndex(next.segment(), next.part());
+                waiting.seal(index.store().replay(next.segment(), next.part(), waiting, read));
                 inMemory.add(waiting);
             }
             areMade = true;

@@ -2,18 +2,17 @@ package io.sierra.storage.index;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces index files that turned out bad. Rebuilds exclude each other; nothing else waits.
+ * Replaces tables that are in use: by merged ones, and by rebuilt ones if they turn out bad. These
+ * exclude each other, so no file is deleted that a rebuild needs; nothing else waits.
  *
- * <p>A bad run gives way to the indexes of its segments, and is merged again in the background.
- * Until then there are as many tables as segments in it.
+ * <p>A bad run gives way to the indexes of its segments, most of which have to be rebuilt, and is
+ * merged again in the background.
  */
 final class IndexReplacer {
     private static final Logger log = LoggerFactory.getLogger(IndexReplacer.class);
@@ -24,6 +23,29 @@ final class IndexReplacer {
     IndexReplacer(TableStore store, Snapshots snapshots) {
         this.store = store;
         this.snapshots = snapshots;
+    }
+
+    /**
+     * Puts the table of a segment in the place of its parts. Their bookmarks go first: the segment
+     * may be written again, without erased events, as soon as it has its table.
+     */
+    synchronized void useJoined(SealedTable joined) throws IOException {
+        try {
+            store.deleteParts(joined.segments().first());
+        } catch (IOException | RuntimeException | Error e) {
+            joined.discard();
+            throw e;
+        }
+        snapshots.merge(joined);
+    }
+
+    /** Puts a run in the place of its inputs, which readers of an older snapshot may still read. */
+    synchronized void useRun(SealedTable run, List<SealedTable> inputs) throws IOException {
+        snapshots.merge(run);
+        for (SealedTable input : inputs) {
+            if (!input.isOfOneSegment()) store.deleteRun(input.segments());
+        }
+        store.deleteSegments(run.segments());
     }
 
     /**
@@ -50,71 +72,47 @@ final class IndexReplacer {
     synchronized void rebuild(SegmentRange range) throws IOException {
         Snapshot snapshot = snapshots.acquire();
         try {
-            Optional<SealedTable> table =
-                    snapshot.tables().stream().filter(t -> t.segments().equals(range)).findFirst();
-            if (table.isPresent()) replace(table.get());
-            else if (range.length() == 1) rebuild(range.first()).discard();
+            for (SealedTable table : snapshot.wholeTables()) {
+                if (table.segments().equals(range)) replace(table);
+                else if (range.length() == 1 && table.segments().contains(range)) {
+                    rebuild(range.first()).discard(); // older releases keep it beside the run
+                }
+            }
         } finally {
             snapshot.release();
         }
     }
 
-    /** Ascending locations of the frames that the index of a segment leads to. */
-    synchronized long[] framesOf(int segment) throws IOException {
-        SealedTable table = TableRecovery.openOrRebuild(store, segment);
-        try {
-            LongStream.Builder locations = LongStream.builder();
-            SeriesCursor cursor = table.series(IndexKind.PARTITION).copyingCursor();
-            while (cursor.next()) {
-                for (int i = 0; i < cursor.count(); i++) {
-                    locations.add(FrameLocation.ofUnits(segment, cursor.units(i)));
-                }
-            }
-            return withoutRepeats(locations.build().sorted().toArray());
-        } finally {
-            table.discard();
-        }
-    }
-
-    /** Removes repeats without a stream, which would make an object of each location. */
-    private static long[] withoutRepeats(long[] sorted) {
-        int count = 0;
-        for (long location : sorted) {
-            if (count == 0 || sorted[count - 1] != location) sorted[count++] = location;
-        }
-        return Arrays.copyOf(sorted, count);
-    }
-
     private void replace(SealedTable bad) throws IOException {
+        int first = bad.segments().first();
         if (bad.isOfOneSegment()) {
-            SealedTable rebuilt = rebuild(bad.segments().first());
-            snapshots.repair(bad, List.of(rebuilt));
+            snapshots.repair(bad, List.of(store.rebuild(first, bad.part(), _ -> {})));
         } else {
-            List<SealedTable> parts = openParts(bad.segments());
-            // First, since visible parts may be merged to files of the same name.
+            List<SealedTable> tables = openSegments(bad.segments());
+            // First, since visible tables may be merged to files of the same name.
             try {
                 store.deleteRun(bad.segments());
             } catch (IOException | RuntimeException | Error e) {
-                parts.forEach(SealedTable::discard);
+                tables.forEach(SealedTable::discard);
                 throw e;
             }
-            snapshots.repair(bad, parts);
+            snapshots.repair(bad, tables);
         }
     }
 
     private SealedTable rebuild(int segment) throws IOException {
-        return store.rebuildSegment(segment, _ -> {});
+        return store.rebuild(segment, Part.WHOLE, _ -> {});
     }
 
-    private List<SealedTable> openParts(SegmentRange range) throws IOException {
-        List<SealedTable> parts = new ArrayList<>(range.length());
+    private List<SealedTable> openSegments(SegmentRange range) throws IOException {
+        List<SealedTable> tables = new ArrayList<>(range.length());
         try {
             for (int segment = range.first(); segment <= range.last(); segment++) {
-                parts.add(TableRecovery.openOrRebuild(store, segment));
+                tables.add(TableRecovery.openOrRebuild(store, segment));
             }
-            return parts;
+            return tables;
         } catch (IOException | RuntimeException | Error e) {
-            parts.forEach(SealedTable::discard);
+            tables.forEach(SealedTable::discard);
             throw e;
         }
     }

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * State of a bucket's indexes.
  *
- * @param pendingSeals sealed segments whose index is still in memory only; while there are many,
+ * @param pendingSeals sealed segments, or parts, whose index is still in memory only; while there are many,
  *     segments should not be rolled over
  * @param openIndexes indexes in memory, pending ones included
  * @param openMemoryBytes their approximate size
@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param runs merged indexes
  * @param rebuilds indexes rebuilt since the start because they were missing or bad
  * @param lastError last failure in the background, null once that work has succeeded
+ * @param parts tables of parts of segments, which are joined when their segment has ended
+ * @param areMergesLate whether so many tables or files of the catalogue wait to be merged that
+ *     merges do not rest any more
  */
 public record IndexStatus(
         int pendingSeals,
@@ -21,4 +24,11 @@ public record IndexStatus(
         int segmentTables,
         int runs,
         long rebuilds,
-        @Nullable String lastError) {}
+        @Nullable String lastError,
+        int parts,
+        boolean areMergesLate) {
+    /** Indexes without parts, whose merges keep up. */
+    public IndexStatus(int pendingSeals, int openIndexes, long openMemoryBytes, int segmentTables, int runs, long rebuilds, @Nullable String lastError) {
+        this(pendingSeals, openIndexes, openMemoryBytes, segmentTables, runs, rebuilds, lastError, /* parts= */ 0, /* areMergesLate= */ false);
+    }
+}

@@ -8,21 +8,23 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The three index files of a segment or a run, leased as long as a {@link Snapshot} has them.
+ * The three index files of a {@link Part}, a segment or a run, leased as long as a {@link Snapshot} has them.
  *
  * <p>Each snapshot holds one reference. The release of the last one ends the leases.
  */
 final class SealedTable {
     private final SegmentRange segments;
+    private final Part part;
     private final List<Lease> leases = new ArrayList<>();
     private final EventIndexFile events;
     private final SeriesIndexFile partitions;
     private final SeriesIndexFile streams;
     private final AtomicInteger references = new AtomicInteger();
 
-    private SealedTable(MappingCache mappings, String bucketDirectory, SegmentRange segments)
+    private SealedTable(MappingCache mappings, String bucketDirectory, SegmentRange segments, Part part)
             throws IOException {
         this.segments = segments;
+        this.part = part;
         try {
             this.events = new EventIndexFile(lease(mappings, bucketDirectory, IndexKind.EVENT));
             this.partitions =
@@ -42,14 +44,37 @@ final class SealedTable {
      */
     static SealedTable open(MappingCache mappings, String bucketDirectory, SegmentRange segments)
             throws IOException {
-        return new SealedTable(mappings, bucketDirectory, segments);
+        return open(mappings, bucketDirectory, segments, Part.WHOLE);
+    }
+
+    static SealedTable open(MappingCache mappings, String bucketDirectory, SegmentRange segments, Part part)
+            throws IOException {
+        return new SealedTable(mappings, bucketDirectory, segments, part);
+    }
+
+    Part part() {
+        return part;
+    }
+
+    boolean isPart() {
+        return !part.isWhole();
+    }
+
+    /** {@link Part#position} of its beginning. */
+    long position() {
+        return Part.position(segments.first(), part.number());
+    }
+
+    /** {@link Part#position} of what comes after it. */
+    long endPosition() {
+        return part.isLast() ? Part.position(segments.last() + 1, 0) : position() + 1;
     }
 
     SegmentRange segments() {
         return segments;
     }
 
-    /** Whether it is the index of one segment, and not a run. */
+    /** Whether it is the index of one segment, or of a part of it, and not a run. */
     boolean isOfOneSegment() {
         return segments.length() == 1;
     }
@@ -70,7 +95,7 @@ final class SealedTable {
         return kind == IndexKind.EVENT ? events.search() : series(kind).search();
     }
 
-    /** Length of the segment's data that it was made from; 0 for a run. */
+    /** End of the frames that it was made from; 0 for a run. */
     long dataLengthBytes() {
         return events.file().header().dataLengthBytes();
     }
@@ -116,7 +141,7 @@ final class SealedTable {
 
     private IndexFile lease(MappingCache mappings, String bucketDirectory, IndexKind kind)
             throws IOException {
-        IndexFileId id = new IndexFileId(bucketDirectory, kind, segments.first(), segments.last());
+        IndexFileId id = new IndexFileId(bucketDirectory, kind, segments.first(), segments.last(), part.fileNumber());
         Lease lease = id.lease(mappings);
         leases.add(lease);
         return IndexFile.open(id, lease.segment(), new VerifiedBlocks(lease.segment().byteSize()));

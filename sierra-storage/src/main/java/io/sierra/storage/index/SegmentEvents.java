@@ -1,5 +1,6 @@
 package io.sierra.storage.index;
 
+import io.sierra.storage.segment.Bookmark;
 import java.io.IOException;
 
 /** Source of the confirmed events of a sealed segment, to rebuild its index. */
@@ -15,6 +16,20 @@ public interface SegmentEvents {
      * @throws IOException if the segment cannot be read completely
      */
     long replay(int segmentNumber, EventSink sink) throws IOException;
+
+    /**
+     * Does the same for a part of a segment, which may be the open one if the part has an end.
+     *
+     * @return end of the part's frames
+     */
+    default long replay(int segmentNumber, Part part, EventSink sink) throws IOException {
+        throw new IOException("segment " + segmentNumber + " cannot be read in parts");
+    }
+
+    /** Whether the frames are there that it takes to read on at a bookmark. */
+    default boolean canGoOnAt(int segmentNumber, Bookmark bookmark) throws IOException {
+        return true;
+    }
 
     /**
      * Makes the losses durable that replays have found. Called before an index is written: it

@@ -4,7 +4,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
 import java.io.IOException;
 
-/** Test for the streams that a sealed segment may have, by its index file. */
+/** Test for the streams that a sealed segment may have, by its index. */
 public final class SegmentStreams {
     private SegmentStreams() {}
 
@@ -15,10 +15,10 @@ public final class SegmentStreams {
     public static boolean mayContain(
             Device device, String bucketDirectory, int segment, long keyHigh) throws IOException {
         try (MappingCache mappings = new MappingCache(device, IndexKind.values().length)) {
-            SealedTable table =
-                    SealedTable.open(mappings, bucketDirectory, new SegmentRange(segment, segment));
+            SealedTable table = StoredTables.open(device, mappings, bucketDirectory, segment);
+            if (table == null) return true;
             try {
-                return table.file(IndexKind.STREAM).mayContain(keyHigh);
+                return table.series(IndexKind.STREAM).hasEntry(keyHigh, segment);
             } finally {
                 table.discard();
             }

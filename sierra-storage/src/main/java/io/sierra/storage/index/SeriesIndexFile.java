@@ -87,10 +87,21 @@ final class SeriesIndexFile {
         return oldest;
     }
 
-    /** Shows the place of each number, by key, then number. */
-    void forEach(IndexCheck.NumberVisitor visitor) throws CorruptIndexException {
+    /** Whether a series whose key begins like this has events in a segment. */
+    boolean hasEntry(long keyHigh, int segment) throws CorruptIndexException {
+        for (long entry = search.floor(keyHigh, -1, Long.MAX_VALUE); entry >= 0; entry--) {
+            long at = search.position(entry);
+            if (file.longAt(at + SeriesEntry.KEY_HIGH_OFFSET) != keyHigh) return false;
+            if (segmentNumber(at) == segment) return true;
+        }
+        return false;
+    }
+
+    /** Shows the place of each number in a segment, by key, then number. */
+    void forEach(int segment, IndexCheck.NumberVisitor visitor) throws CorruptIndexException {
         FileCursor cursor = new FileCursor();
         while (cursor.next()) {
+            if (cursor.segmentNumber() != segment) continue;
             for (int index = 0; index < cursor.count(); index++) {
                 long location = FrameLocation.ofUnits(cursor.segmentNumber(), cursor.units(index));
                 visitor.number(

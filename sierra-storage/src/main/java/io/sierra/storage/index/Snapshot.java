@@ -12,8 +12,15 @@ import java.util.List;
  * @see Snapshots
  */
 final class Snapshot extends RefCounted {
+    /** Fewest tables for which the two lines of {@link RecentStreams} are quicker than theirs. */
+    private static final int MIN_RECENT_TABLES = 3;
+
     private final List<OpenIndex> open;
     private final List<SealedTable> tables;
+    private final RecentStreams recent;
+
+    /** Number of the newest tables that {@link #recent} is asked for. */
+    private final int recentTables;
 
     /**
      * Creates the next current snapshot.
@@ -21,11 +28,42 @@ final class Snapshot extends RefCounted {
      * @param open newest first, all newer than the tables
      * @param tables newest first, without a gap or overlap
      */
-    Snapshot(List<OpenIndex> open, List<SealedTable> tables) {
+    Snapshot(List<OpenIndex> open, List<SealedTable> tables, RecentStreams recent) {
         super(1);
         this.open = List.copyOf(open);
         this.tables = List.copyOf(tables);
+        this.recent = recent;
+        int covered = (int) tables.stream().takeWhile(recent::covers).count();
+        this.recentTables = covered < MIN_RECENT_TABLES ? 0 : covered;
         this.tables.forEach(SealedTable::retain);
+    }
+
+    RecentStreams recent() {
+        return recent;
+    }
+
+    /** Number of the newest tables that cannot have a key. */
+    int tablesWithout(IndexKind kind, long keyHigh) {
+        return isFiltered(kind) && !recent.mayContain(keyHigh) ? recentTables : 0;
+    }
+
+    /** Reads the places that {@link #tablesWithout} will. */
+    long touchRecent(IndexKind kind, long keyHigh) {
+        return isFiltered(kind) ? recent.touch(keyHigh) : 0;
+    }
+
+    private boolean isFiltered(IndexKind kind) {
+        return kind == IndexKind.STREAM && recentTables > 0;
+    }
+
+    /** The oldest tables, up to the first one of a part; in ascending order. */
+    List<SealedTable> wholeTables() {
+        return tables.reversed().stream().takeWhile(table -> !table.isPart()).toList();
+    }
+
+    /** {@link Part#position} up to which there are tables, exclusive. */
+    long tablesEnd() {
+        return tables.isEmpty() ? 0 : tables.getFirst().endPosition();
     }
 
     List<OpenIndex> open() {

@@ -8,6 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 
 /**
  * Indexes of segments of one bucket, from files or in memory, whose entries are read in one common
@@ -18,6 +19,7 @@ public final class Sources implements AutoCloseable {
     private final Arena arena = Arena.ofShared();
     private final List<OpenIndex> open = new ArrayList<>();
     private final List<IndexFile> files = new ArrayList<>();
+    private final List<CheckedRun> runs = new ArrayList<>();
 
     /** Begins without any index of this bucket. */
     public Sources(IndexCheck check) {
@@ -31,13 +33,25 @@ public final class Sources implements AutoCloseable {
 
     /** Adds the files of a segment on a device; they stay open until {@link #close}. */
     public void add(Device device, int segment) throws IOException {
+        files.addAll(map(device, new SegmentRange(segment, segment)));
+    }
+
+    /** Adds a run, of which only the segments count that it is told to {@link CheckedRun#use}. */
+    void add(CheckedRun run) {
+        runs.add(run);
+    }
+
+    /** Maps the files of a table until {@link #close}, in the order of their kinds. */
+    List<IndexFile> map(Device device, SegmentRange range) throws IOException {
+        List<IndexFile> mapped = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {
-            IndexFileId id = check.idOf(kind, segment, segment);
+            IndexFileId id = check.idOf(kind, range.first(), range.last());
             try (DeviceFile file = device.openForReading(id.path())) {
                 MemorySegment bytes = file.map(0, file.size(), arena);
-                files.add(IndexFile.open(id, bytes, new VerifiedBlocks(bytes.byteSize())));
-            }
-        }
+                mapped.add(IndexFile.open(id, bytes, new VerifiedBlocks(bytes.byteSize())));
+ }
+ }
+ return mapped;
     }
 
     /** Versions of a stream in one segment, without a gap. */
@@ -141,29 +155,25 @@ public final class Sources implements AutoCloseable {
         List<EventCursor> cursors = new ArrayList<>();
         open.forEach(index -> cursors.add(index.events().cursor(index.segmentNumber())));
         filesOf(IndexKind.EVENT).forEach(file -> cursors.add(new EventIndexFile(file).cursor()));
-        return cursors;
+ runs.forEach(run -> cursors.add(run.events()));
+ return cursors;
     }
 
     List<SeriesCursor> series(IndexKind kind) {
         List<SeriesCursor> cursors = new ArrayList<>();
         open.forEach(index -> cursors.add(index.series(kind).cursor(index.segmentNumber())));
         filesOf(kind).forEach(file -> cursors.add(new SeriesIndexFile(file).cursor()));
-        return cursors;
-    }
-
-    long entryCount(IndexKind kind) {
-        return filesOf(kind).stream().mapToLong(file -> file.header().entryCount()).sum();
-    }
-
-    long postingCount(IndexKind kind) {
-        return filesOf(kind).stream().mapToLong(file -> file.header().postingCount()).sum();
+ runs.forEach(run -> cursors.add(run.series(kind)));
+ return cursors;
     }
 
     private long bytesOf(IndexKind kind) {
-        return filesOf(kind).stream().mapToLong(file -> file.header().payloadLength()).sum();
+        return Stream.concat(filesOf(kind).stream(), runs.stream().map(run -> run.file(kind)))
+                .mapToLong(file -> file.header().payloadLength())
+                .sum();
     }
 
-    List<IndexFile> filesOf(IndexKind kind) {
+    private List<IndexFile> filesOf(IndexKind kind) {
         return files.stream().filter(file -> file.header().id().kind() == kind).toList();
     }
 

@@ -8,14 +8,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Counts the events of each stream of a bucket, from the index files of its segments, without
- * opening the bucket. A server may have it open; merged indexes are not read, since the server cuts
- * them off when it deletes them.
+ * Counts the events of each stream of a bucket, from its index files, without opening the bucket. A server may have it open.
  *
  * <p>Streams come sorted by their keys, from all files at once, so memory does not grow with their
  * number.
  */
 public final class StreamCounts implements AutoCloseable {
+    private final Device device;
     private final MappingCache mappings;
     private final String bucketDirectory;
     private final int sealedSegments;
@@ -45,6 +44,7 @@ public final class StreamCounts implements AutoCloseable {
             throws IOException {
         int files = IndexKind.values().length * sealedSegments;
         this.mappings = new MappingCache(device, Math.max(1, files));
+        this.device = device;
         this.bucketDirectory = bucketDirectory;
         this.sealedSegments = sealedSegments;
         this.open = new OpenIndex(sealedSegments);
@@ -68,7 +68,10 @@ public final class StreamCounts implements AutoCloseable {
 
     public void forEach(Visitor visitor) throws IOException {
         List<SeriesCursor> cursors = new ArrayList<>();
-        tables.forEach(table -> cursors.add(table.series(IndexKind.STREAM).cursor()));
+        for (SealedTable table : tables) {
+            // A server may have merged the segment that was the open one a moment ago.
+            cursors.add(new ChosenSeries(table.series(IndexKind.STREAM).cursor(), segment -> segment < sealedSegments));
+        }
         cursors.add(open.streams().cursor(sealedSegments));
         MergedSeries all = new MergedSeries(cursors);
         boolean more = all.next();
@@ -107,7 +110,7 @@ public final class StreamCounts implements AutoCloseable {
             throws IOException {
         try {
             for (SealedTable table : tables) {
-                if (table.segments().first() == segment) {
+                if (table.segments().contains(segment)) {
                     table.series(IndexKind.STREAM)
                             .locate(keyHigh, keyLow, version, version + 1, location);
                 }
@@ -118,15 +121,25 @@ public final class StreamCounts implements AutoCloseable {
     }
 
     private void openSegments() throws IOException {
-        for (int segment = 0; segment < sealedSegments; segment++) {
-            try {
-                tables.add(
-                        SealedTable.open(
-                                mappings, bucketDirectory, new SegmentRange(segment, segment)));
-            } catch (CorruptIndexException _) {
-                withoutIndex.add(segment); // perhaps not finished yet
+        int segment = 0;
+        while (segment < sealedSegments) {
+            SealedTable table = StoredTables.open(device, mappings, bucketDirectory, segment);
+            if (table == null) {
+                withoutIndex.add(segment++); // perhaps not finished yet
+            } else {
+                dropWithin(table.segments());
+                tables.add(table);
+                segment = table.segments().last() + 1;
             }
         }
+    }
+
+    /** Drops what a run has, too, that was finished after the first of its segments were opened. */
+    private void dropWithin(SegmentRange run) {
+        while (!tables.isEmpty() && run.overlaps(tables.getLast().segments())) {
+            tables.removeLast().discard();
+        }
+        withoutIndex.removeIf(run::contains);
     }
 
     @Override

@@ -3,26 +3,21 @@ package io.sierra.storage.index;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongConsumer;
-import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Chooses the tables to start with, whatever an earlier process left: the largest runs that are
- * whole, and the indexes of segments that none of these covers. docs/storage.md, section 4, has the
+ * whole, the indexes of segments that none of these covers, and else those of their parts. docs/storage.md, section 4, has the
  * rules.
  */
 final class TableRecovery {
     private static final Logger log = LoggerFactory.getLogger(TableRecovery.class);
-    private static final Comparator<SegmentRange> LARGEST_FIRST =
-            Comparator.comparingInt(SegmentRange::length)
-                    .reversed()
-                    .thenComparingInt(SegmentRange::first);
-
     /** Sealed segments whose indexes may be in memory at the start. */
     private static final int MAX_WAITING = 8;
 
@@ -30,11 +25,20 @@ final class TableRecovery {
     private final int sealedSegments;
     private final List<SealedTable> tables = new ArrayList<>();
 
-    /** Segments whose indexes have to be rebuilt, in ascending order. */
-    private final Deque<Integer> missing = new ArrayDeque<>();
+    /** Indexes that have to be rebuilt, in ascending order. */
+    private final Deque<Unindexed> missing = new ArrayDeque<>();
+
+    /** The rest of the open segment after the parts that have tables. */
+    private Part openPart = Part.WHOLE;
+
+    /** A segment, or a part of it, that has no table. */
+    record Unindexed(int segment, Part part) {}
 
     /** First of the newest few segments whose indexes are to be in memory only. */
     private int firstWaiting;
+
+    /** The rest of that segment after the parts that have tables. */
+    private Part waitingPart = Part.WHOLE;
 
     private TableRecovery(TableStore store, int sealedSegments) {
         this.store = store;
@@ -48,6 +52,7 @@ final class TableRecovery {
         try {
             recovery.openRuns();
             recovery.openSegments();
+            recovery.openPart = Objects.requireNonNullElse(recovery.openParts(sealedSegments), Part.WHOLE);
             return recovery;
         } catch (IOException | RuntimeException | Error e) {
             recovery.discard();
@@ -55,20 +60,46 @@ final class TableRecovery {
         }
     }
 
-    /** Segments whose indexes have to be rebuilt. */
-    List<Integer> missing() {
+    /** Indexes that have to be rebuilt. */
+    List<Unindexed> missing() {
         return List.copyOf(missing);
     }
 
-    /** Segments whose indexes cannot be written, and are in memory until they can. */
-    List<Integer> waiting() {
-        return IntStream.range(firstWaiting, sealedSegments).boxed().toList();
+    /** The rest of the open segment after the parts that have tables. */
+    Part openPart() {
+        return openPart;
     }
 
-    /** Hands over the opened and rebuilt tables: all but the {@link #waiting} segments. */
+    /** Adds the table of the open segment's next part. */
+    void addOpenPart(SealedTable table) {
+        tables.add(table);
+        openPart = table.part().rest();
+    }
+
+    /**
+     * Indexes that cannot be written, and are in memory until they can, with all later ones: those
+     * in files must be older.
+     */
+    List<Unindexed> waiting() {
+        List<Unindexed> waiting = new ArrayList<>();
+        for (int segment = firstWaiting; segment < sealedSegments; segment++) {
+            waiting.add(new Unindexed(segment, segment == firstWaiting ? waitingPart : Part.WHOLE));
+        }
+        tables.stream()
+                .filter(table -> table.segments().first() == sealedSegments && isWaiting(table))
+                .forEach(table -> waiting.add(new Unindexed(sealedSegments, table.part())));
+        return waiting;
+    }
+
+    private boolean isWaiting(SealedTable table) {
+        return firstWaiting < sealedSegments && table.segments().first() > firstWaiting;
+    }
+
+    /** Hands over the opened and rebuilt tables: all but the {@link #waiting} ones. */
     List<SealedTable> handOver() {
-        List<SealedTable> all = List.copyOf(tables);
-        tables.clear();
+        List<SealedTable> all = tables.stream().filter(table -> !isWaiting(table)).toList();
+        tables.removeAll(all);
+        discard();
         return all;
     }
 
@@ -80,20 +111,20 @@ final class TableRecovery {
      *     have to be read again
      */
     boolean rebuildNext(LongConsumer readBytes) throws IOException {
-        Integer segment = missing.peek();
-        if (segment == null) {
+        Unindexed next = missing.peek();
+        if (next == null) {
             return false;
         }
         ReadCount read = new ReadCount(readBytes);
         boolean isMade = false;
         try {
-            tables.add(store.rebuildSegment(segment, read));
+            tables.add(rebuild(next, read));
             isMade = true;
         } catch (IOException e) {
-            if (store.isCancelled() || !canWait(segment)) {
-                throw e;
-            }
-            letWait(segment, e);
+            if (store.isCancelled() || !canWait(next.segment())) {
+ throw e;
+ }
+ letWait(next, e);
         } finally {
             if (!isMade) {
                 read.takeBack();
@@ -101,6 +132,12 @@ final class TableRecovery {
         }
         missing.poll();
         return true;
+    }
+
+    private SealedTable rebuild(Unindexed index, LongConsumer readBytes) throws IOException {
+        store.forgetPartsFrom(index.segment(), index.part());
+        SealedTable table = store.rebuild(index.segment(), index.part(), readBytes);
+        return table.isPart() ? store.marked(table) : table;
     }
 
     /** Releases all tables. */
@@ -116,12 +153,12 @@ final class TableRecovery {
             return store.openSegment(segment);
         } catch (CorruptIndexException e) {
             noteMissing(e);
-            return store.rebuildSegment(segment, _ -> {});
+            return store.rebuild(segment, Part.WHOLE, _ -> {});
         }
     }
 
     private void openRuns() throws IOException {
-        for (SegmentRange run : store.listRuns().stream().sorted(LARGEST_FIRST).toList()) {
+        for (SegmentRange run : store.listRuns()) {
             if (run.last() >= sealedSegments || isCovered(run)) {
                 store.deleteRun(run);
             } else {
@@ -150,20 +187,42 @@ final class TableRecovery {
             if (!isCovered(new SegmentRange(segment, segment))) {
                 try {
                     store.deleteTemporaries(segment);
-                    tables.add(store.openSegment(segment));
-                } catch (CorruptIndexException e) {
-                    noteMissing(e);
-                    missing.add(segment);
+                    openSegment(segment);
                 } catch (IOException e) {
+                    Unindexed whole = new Unindexed(segment, Part.WHOLE);
                     if (canWait(segment)) {
-                        letWait(segment, e);
+                        letWait(whole, e);
                     } else {
                         noteMissing(e);
-                        missing.add(segment);
+                        missing.add(whole);
                     }
                 }
             }
         }
+    }
+
+    private void openSegment(int segment) throws IOException {
+        try {
+            tables.add(store.withoutParts(store.openSegment(segment)));
+        } catch (CorruptIndexException e) {
+            Part rest = openParts(segment);
+            if (rest != null) {
+                noteMissing(e);
+                missing.add(new Unindexed(segment, rest));
+            }
+        }
+    }
+
+    /** Opens the tables of a segment's parts, and returns the rest of it; null if there is none. */
+    private @Nullable Part openParts(int segment) throws IOException {
+        List<SealedTable> parts = store.openParts(segment);
+        if (segment == sealedSegments && !parts.isEmpty() && parts.getLast().part().isLast()) {
+            parts.removeLast().discard(); // an older release has opened the segment again
+        }
+        tables.addAll(parts);
+        if (parts.isEmpty()) return Part.WHOLE;
+        Part last = parts.getLast().part();
+        return last.isLast() ? null : last.rest();
     }
 
     /** Logs no warning: a crash before the files were written leaves a missing index. */
@@ -179,14 +238,11 @@ final class TableRecovery {
                                 table.isOfOneSegment() || table.segments().last() < segment);
     }
 
-    /** Keeps an index in memory, and all later ones: those in files must be older. */
-    private void letWait(int firstSegment, IOException reason) {
-        log.warn("the index of segment {} has to wait: {}", firstSegment, reason.getMessage());
-        firstWaiting = firstSegment;
-        missing.removeIf(segment -> segment > firstSegment);
-        List<SealedTable> newer =
-                tables.stream().filter(t -> t.segments().first() > firstSegment).toList();
-        newer.forEach(SealedTable::discard);
-        tables.removeAll(newer);
+    /** Keeps an index in memory, and all later ones. */
+    private void letWait(Unindexed first, IOException reason) {
+        log.warn("the index of segment {} has to wait: {}", first.segment(), reason.getMessage());
+        firstWaiting = first.segment();
+        waitingPart = first.part();
+        missing.removeIf(index -> index.segment() > firstWaiting);
     }
 }

@@ -2,22 +2,28 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.segment.Bookmark;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes, opens and deletes the index files of one bucket. Two threads never write the same files:
- * new segments belong to the sealing thread, runs to the merging thread, which two tasks of {@link
- * BucketIndex} share, and {@link IndexReplacer} has a lock.
+ * new tables belong to the sealing thread, merged ones to whom {@link MergeLanes} has given
+ * their segments, and {@link IndexReplacer} has a lock.
  */
 final class TableStore {
     /** Multiple of its inputs for which the disk must have room before a merge that can wait. */
     private static final int ROOM_FOR_MERGES_THAT_CAN_WAIT = 8;
+
+    /** Events that a rebuild keeps on the heap; a segment with more is indexed in parts. */
+    static final int MAX_REBUILT_AT_ONCE = 100_000;
 
     private final Device device;
     private final MappingCache mappings;
@@ -50,19 +56,60 @@ final class TableStore {
     }
 
     /** Opens files that were just written, perhaps in the place of mapped ones. */
-    private SealedTable openNew(SegmentRange range) throws IOException {
-        forgetMappings(range);
-        return open(range);
+    private SealedTable openNew(SegmentRange range, Part part) throws IOException {
+        device.syncDirectory(directory(range));
+        forgetMappings(range, part.fileNumber());
+        return SealedTable.open(mappings, bucketDirectory, range, part);
     }
 
-    private void forgetMappings(SegmentRange range) {
-        for (IndexKind kind : IndexKind.values()) mappings.invalidate(fileOf(range, kind).path());
+    private void forgetMappings(SegmentRange range, int part) {
+        for (IndexKind kind : IndexKind.values()) {
+            mappings.invalidate(fileOf(range, part, kind).path());
+        }
+    }
+
+    /**
+     * Opens the tables of a segment's first parts, as far as they are whole and the segment can be
+     * read on after them.
+     */
+    List<SealedTable> openParts(int segment) throws IOException {
+        List<SealedTable> tables = new ArrayList<>();
+        try {
+            for (Part part : bookmarks(segment).parts()) {
+                SealedTable table = openPart(segment, part);
+                if (table == null) break;
+                tables.add(table);
+            }
+            while (!tables.isEmpty() && !canGoOnAfter(tables.getLast())) {
+                tables.removeLast().discard();
+            }
+            return tables;
+        } catch (IOException | RuntimeException | Error e) {
+            tables.forEach(SealedTable::discard);
+            throw e;
+        }
+    }
+
+    private @Nullable SealedTable openPart(int segment, Part part) {
+        try {
+            return SealedTable.open(mappings, bucketDirectory, rangeOf(segment), part);
+        } catch (IOException _) {
+            return null; // the frames tell the same
+        }
+    }
+
+    private boolean canGoOnAfter(SealedTable table) throws IOException {
+        int segment = table.segments().first();
+        Bookmark end = table.part().to();
+        return end == null
+                ? frames.dataLengthBytes(segment) == table.dataLengthBytes()
+                : frames.canGoOnAt(segment, end);
     }
 
     /** Opens the index of a segment if it was made from the current data. */
     SealedTable openSegment(int segment) throws IOException {
         long expected = frames.dataLengthBytes(segment);
-        SealedTable table = open(new SegmentRange(segment, segment));
+        SealedTable table = open(rangeOf(segment));
         if (expected == SegmentEvents.UNKNOWN_LENGTH || expected == table.dataLengthBytes()) {
             return table;
         }
@@ -72,9 +119,9 @@ final class TableStore {
                 "made from " + table.dataLengthBytes() + " bytes of data, expected " + expected);
     }
 
-    /** Shows the events of a segment, unless it is cancelled, and returns its data's length. */
-    long replay(int segment, EventSink sink, LongConsumer readBytes) throws IOException {
-        return WatchedReplay.run(frames, segment, sink, readBytes, cancelled);
+    /** Shows the events of a part of a segment, unless it is cancelled, and returns its end. */
+    long replay(int segment, Part part, EventSink sink, LongConsumer readBytes) throws IOException {
+        return WatchedReplay.run(frames, segment, part, sink, readBytes, cancelled);
     }
 
     /** Whether nothing is to be written any more. */
@@ -82,42 +129,141 @@ final class TableStore {
         return cancelled.getAsBoolean();
     }
 
-    /** Rebuilds the index of a segment from the frames. */
-    SealedTable rebuildSegment(int segment, LongConsumer readBytes) throws IOException {
-        OpenIndex index = new OpenIndex(segment);
-        long dataLengthBytes = replay(segment, index, readBytes);
-        SealedTable table = writeSegment(index, dataLengthBytes, () -> WritePace.PROMPT);
+    /** Rebuilds the index of a segment, or of a part of it, from the frames. */
+    SealedTable rebuild(int segment, Part part, LongConsumer readBytes) throws IOException {
+        SealedTable table;
+        if (part.isWhole()) {
+            table = new Rebuild(segment).run(readBytes);
+        } else {
+            OpenIndex index = new OpenIndex(segment, part);
+            long end = replay(segment, part, index, readBytes);
+ table = write(index, part, end, () -> WritePace.PROMPT);
+        }
         rebuilds.incrementAndGet();
         return table;
     }
 
-    /**
-     * Writes the index of a sealed segment.
-     *
-     * @param pace asked for again and again
-     */
-    SealedTable writeSegment(OpenIndex index, long dataLengthBytes, Supplier<WritePace> pace)
-            throws IOException {
-        IndexWriting writing = new IndexWriting(device, cancelled, pace);
-        frames.noteDamage();
-        int segment = index.segmentNumber();
-        SegmentRange range = new SegmentRange(segment, segment);
-        device.createDirectories(directory(range));
-        writing.writeEvents(
-                header(range, IndexKind.EVENT, dataLengthBytes, index.eventCount(), 0),
-                () -> index.events().cursor(segment));
-        for (IndexKind kind : List.of(IndexKind.PARTITION, IndexKind.STREAM)) {
-            OpenSeries series = index.series(kind);
-            writing.writeSeries(
-                    header(range, kind, dataLengthBytes, series.count(), series.postingCount()),
-                    () -> series.cursor(segment));
+    /** Index of a whole segment, of which only the last events are on the heap. */
+    private final class Rebuild {
+        private final int segment;
+        private final List<SealedTable> written = new ArrayList<>();
+        private OpenIndex index;
+
+        Rebuild(int segment) {
+            this.segment = segment;
+            this.index = new OpenIndex(segment);
         }
-        device.syncDirectory(directory(range));
-        return openNew(range);
+
+        SealedTable run(LongConsumer readBytes) throws IOException {
+            try {
+                long end = replay(segment, Part.WHOLE, this::add, readBytes);
+                SealedTable table;
+                if (written.isEmpty()) {
+                    table = write(index, Part.WHOLE, end, () -> WritePace.PROMPT);
+                } else {
+                    writePart(end);
+                    table = join(written, () -> WritePace.PROMPT);
+                }
+                return withoutParts(table);
+            } catch (UncheckedIOException e) {
+                throw e.getCause();
+            } finally {
+                written.forEach(SealedTable::discard);
+            }
+        }
+
+        private void add(EventSink.Item item) {
+            try {
+                if (index.eventCount() >= MAX_REBUILT_AT_ONCE) writePart(item.frameFileOffset());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            index.accept(item);
+        }
+
+        private void writePart(long end) throws IOException {
+            if (written.isEmpty()) deleteParts(segment);
+            written.add(write(index, Part.temporary(written.size()), end, () -> WritePace.PROMPT));
+            index = new OpenIndex(segment);
+        }
     }
 
     /**
-     * Merges tables that cover a range into a run.
+     * Writes a sealed index whose frames are durable, so that a start need not read them.
+     *
+     * @param pace asked for again and again
+     */
+    SealedTable seal(OpenIndex index, Supplier<WritePace> pace) throws IOException {
+        forgetPartsFrom(index.segmentNumber(), index.part());
+        SealedTable table = write(index, index.part(), index.sealedLengthBytes(), pace);
+        return table.isPart() ? marked(table) : withoutParts(table);
+    }
+
+    /** Writes an index as a part that ends here; a start passes over it until {@link #mark}. */
+    SealedTable writeUnmarked(OpenIndex index, Bookmark end) throws IOException {
+        forgetPartsFrom(index.segmentNumber(), index.part());
+        return write(index, index.part().endingAt(end), end.fileOffset(), () -> WritePace.PROMPT);
+    }
+
+    /** Deletes the bookmarks of a part and of those after it. */
+    void forgetPartsFrom(int segment, Part part) throws IOException {
+        bookmarks(segment).deleteFrom(part.number());
+    }
+
+    /** Writes the bookmark of a part. */
+    void mark(SealedTable table) throws IOException {
+        bookmarks(table.segments().first()).write(table.part(), table.dataLengthBytes());
+    }
+
+    /** Returns a new table with its bookmark, or discards it. */
+    SealedTable marked(SealedTable table) throws IOException {
+        try {
+            mark(table);
+            return table;
+        } catch (IOException | RuntimeException | Error e) {
+            table.discard();
+            throw e;
+        }
+    }
+
+    /** Returns a segment's new table when the files of its parts are gone, or discards it. */
+    SealedTable withoutParts(SealedTable table) throws IOException {
+        try {
+            deleteParts(table.segments().first());
+            return table;
+        } catch (IOException | RuntimeException | Error e) {
+            table.discard();
+            throw e;
+        }
+    }
+
+    private SealedTable write(OpenIndex index, Part part, long end, Supplier<WritePace> pace)
+            throws IOException {
+        IndexWriting writing = new IndexWriting(device, cancelled, pace);
+        frames.noteDamage();
+        SegmentRange range = rangeOf(index.segmentNumber());
+        device.createDirectories(directory(range));
+        for (IndexKind kind : IndexKind.values()) {
+            writing.write(fileOf(range, part.fileNumber(), kind), index, end);
+        }
+        return openNew(range, part);
+    }
+
+    /**
+     * Writes the table of a segment.
+     *
+     * @param parts all of them, oldest first
+     */
+    SealedTable join(List<SealedTable> parts, Supplier<WritePace> pace) throws IOException {
+        SealedTable last = parts.getLast();
+        frames.noteDamage();
+        write(new IndexWriting(device, cancelled, pace), last.segments(), parts, last.dataLengthBytes());
+        return openNew(last.segments(), Part.WHOLE);
+    }
+
+    /**
+     * Merges tables that cover a range into a run. If it is to take the place of segments' files,
+     * it is read back and compared with its inputs.
      *
      * @param brokenOff asked now and then; the merge fails once it is true
      * @param pace asked for again and again
@@ -128,31 +274,27 @@ final class TableStore {
             BooleanSupplier brokenOff,
             Supplier<WritePace> pace)
             throws IOException {
-        IndexWriting writing =
-                new IndexWriting(
-                        device, () -> cancelled.getAsBoolean() || brokenOff.getAsBoolean(), pace);
+        BooleanSupplier isEnded = () -> cancelled.getAsBoolean() || brokenOff.getAsBoolean();
         device.createDirectories(directory(range));
-        writing.writeEvents(
-                header(range, IndexKind.EVENT, 0, eventCount(inputs), 0),
-                () ->
-                        new MergedEvents(
-                                inputs.stream().map(t -> t.events().copyingCursor()).toList()));
-        for (IndexKind kind : List.of(IndexKind.PARTITION, IndexKind.STREAM)) {
-            writing.writeSeries(
-                    header(range, kind, 0, seriesCount(inputs, kind), postingCount(inputs, kind)),
-                    () ->
-                            new MergedSeries(
-                                    inputs.stream()
-                                            .map(t -> t.series(kind).copyingCursor())
-                                            .toList()));
+        write(new IndexWriting(device, isEnded, pace), range, inputs, 0);
+        if (!segmentsWithFiles(range).isEmpty()) {
+            write(new IndexWriting(new ComparingDevice(device, _ -> {}), isEnded), range, inputs, 0);
         }
-        device.syncDirectory(directory(range));
-        return openNew(range);
+        return openNew(range, Part.WHOLE);
+    }
+
+    private void write(
+            IndexWriting writing, SegmentRange range, List<SealedTable> inputs, long dataLengthBytes)
+            throws IOException {
+        for (IndexKind kind : IndexKind.values()) {
+            List<IndexFile> files = inputs.stream().map(table -> table.file(kind)).toList();
+            writing.write(fileOf(range, IndexFileId.NO_PART, kind), files, dataLengthBytes);
+        }
     }
 
     /** Whether these may be merged now, if that can wait: it must not fill the disk. */
     boolean hasAmpleRoomFor(List<SealedTable> inputs) throws IOException {
-        return sum(inputs, SealedTable::lengthBytes)
+        return inputs.stream().mapToLong(SealedTable::lengthBytes).sum()
                 < device.usableBytes() / ROOM_FOR_MERGES_THAT_CAN_WAIT;
     }
 
@@ -165,7 +307,41 @@ final class TableStore {
             device.delete(directory);
         }
         device.syncDirectory(IndexPaths.runs(bucketDirectory));
-        forgetMappings(range); // as long as a file is mapped, the disk does not get its room back
+        forgetMappings(range, IndexFileId.NO_PART); // as long as a file is mapped, the disk does not get its room back
+    }
+
+    /** Deletes the index files of segments that a run covers. */
+    void deleteSegments(SegmentRange run) throws IOException {
+        for (int segment : segmentsWithFiles(run)) {
+            String directory = directory(rangeOf(segment));
+            for (String name : device.list(directory)) {
+                if (isIndexFile(name)) device.delete(directory + "/" + name);
+            }
+            device.syncDirectory(directory);
+            forgetMappings(rangeOf(segment), IndexFileId.NO_PART);
+        }
+    }
+
+    private List<Integer> segmentsWithFiles(SegmentRange range) throws IOException {
+        List<Integer> segments = new ArrayList<>();
+        for (int segment = range.first(); segment <= range.last(); segment++) {
+            List<String> names = device.list(directory(rangeOf(segment)));
+            if (names.stream().anyMatch(TableStore::isIndexFile)) segments.add(segment);
+        }
+        return segments;
+    }
+
+    private static boolean isIndexFile(String name) {
+        return name.endsWith("idx") || name.endsWith("idx" + IndexPaths.TEMPORARY_SUFFIX);
+    }
+
+    /** Deletes the files of a segment's parts, as far as they exist. */
+    void deleteParts(int segment) throws IOException {
+        String directory = directory(rangeOf(segment));
+        for (String name : device.list(directory)) {
+            if (name.startsWith(IndexPaths.PART_PREFIX)) mappings.invalidate(directory + "/" + name);
+        }
+        bookmarks(segment).deleteParts();
     }
 
     /** Deletes files of a segment's index that were never finished. */
@@ -175,11 +351,9 @@ final class TableStore {
         }
     }
 
-    /** Runs that have a directory, whole or not. */
+    /** Runs that have a directory, whole or not; the longest first. */
     List<SegmentRange> listRuns() throws IOException {
-        return device.list(IndexPaths.runs(bucketDirectory)).stream()
-                .flatMap(name -> IndexPaths.parseRunName(name).stream())
-                .toList();
+        return IndexPaths.listRuns(device, bucketDirectory);
     }
 
     /** Number of rebuilt indexes of segments. */
@@ -191,33 +365,17 @@ final class TableStore {
         return IndexPaths.directory(bucketDirectory, range.first(), range.last());
     }
 
-    private IndexFileHeader header(
-            SegmentRange range,
-            IndexKind kind,
-            long dataLengthBytes,
-            long entryCount,
-            long postingCount) {
-        IndexFileId id = fileOf(range, kind);
-        return IndexFileHeader.of(id, dataLengthBytes, entryCount, postingCount);
+    private Bookmarks bookmarks(int segment) {
+        return new Bookmarks(device, bucketDirectory, segment);
     }
 
-    private IndexFileId fileOf(SegmentRange range, IndexKind kind) {
-        return new IndexFileId(bucketDirectory, kind, range.first(), range.last());
+    private IndexFileId fileOf(SegmentRange range, int part, IndexKind kind) {
+        return new IndexFileId(bucketDirectory, kind, range.first(), range.last(), part);
     }
 
-    private static long eventCount(List<SealedTable> tables) {
-        return sum(tables, table -> table.events().file().header().entryCount());
+    private static SegmentRange rangeOf(int segment) {
+        return new SegmentRange(segment, segment);
     }
 
-    private static long seriesCount(List<SealedTable> tables, IndexKind kind) {
-        return sum(tables, table -> table.series(kind).file().header().entryCount());
-    }
-
-    private static long postingCount(List<SealedTable> tables, IndexKind kind) {
-        return sum(tables, table -> table.series(kind).file().header().postingCount());
-    }
-
-    private static long sum(List<SealedTable> tables, ToLongFunction<SealedTable> count) {
-        return tables.stream().mapToLong(count).sum();
-    }
+    
 }

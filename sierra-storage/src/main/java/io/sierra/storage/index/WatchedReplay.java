@@ -10,7 +10,8 @@ final class WatchedReplay {
     private final BooleanSupplier cancelled;
     private long readEnd;
 
-    private WatchedReplay(LongConsumer readBytes, BooleanSupplier cancelled) {
+    private WatchedReplay(long startOffset, LongConsumer readBytes, BooleanSupplier cancelled) {
+        this.readEnd = startOffset;
         this.readBytes = readBytes;
         this.cancelled = cancelled;
     }
@@ -24,30 +25,33 @@ final class WatchedReplay {
     }
 
     /**
-     * Shows a segment's events to {@code sink}.
+     * Shows the events of a part of a segment to {@code sink}.
      *
      * @param readBytes takes the number of bytes read since its last call
-     * @return length of the segment's data in bytes
+     * @return end of the part's frames
      * @throws IOException if it cannot be read, or was cancelled
      */
     static long run(
             SegmentEvents frames,
             int segment,
-            EventSink sink,
+ Part part,
+ EventSink sink,
             LongConsumer readBytes,
             BooleanSupplier cancelled)
             throws IOException {
-        WatchedReplay watched = new WatchedReplay(readBytes, cancelled);
+        WatchedReplay watched = new WatchedReplay(part.startOffset(), readBytes, cancelled);
         try {
             watched.requireGoingOn();
+            EventSink watching =
+                    item -> {
+                        watched.requireGoingOn();
+                        watched.readTo(item.frameFileOffset());
+                        sink.accept(item);
+                    };
             long length =
-                    frames.replay(
-                            segment,
-                            item -> {
-                                watched.requireGoingOn();
-                                watched.readTo(item.frameFileOffset());
-                                sink.accept(item);
-                            });
+                    part.isWhole()
+                            ? frames.replay(segment, watching)
+                            : frames.replay(segment, part, watching);
             watched.readTo(length);
             return length;
         } catch (CancelledException e) {

@@ -314,14 +314,15 @@ public final class StoreReader implements EventReader {
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
-        if (prefix.length > 0) {
-            return EventReader.super.countEvents(prefix, by, watermarks);
+        if (prefix.length > 0 && by != EventGrouping.NONE) {
+ return EventReader.super.countEvents(prefix, by, watermarks);
         }
-        EventTally tally = new EventTally();
-        for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
+        IntPredicate wanted = id -> watermarks[id] > 0;
+ EventTally tally = new EventTally();
+ for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (isWanted(bucketId, watermarks)) {
                 StreamLister lister = buckets.of(/* partitionId= */ bucketId).lister();
-                tally.add(MappedPages.read(() -> lister.count(by, id -> watermarks[id] > 0)));
+                tally.add(MappedPages.read(() -> prefix.length == 0 ? lister.count(by, wanted) : lister.count(prefix, wanted)));
             }
         }
         requireUndamaged(watermarks);

@@ -20,6 +20,11 @@ public interface StreamLister {
                         throws IOException {
                     throw new IOException("events cannot be counted here");
                 }
+
+                @Override
+                public EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException {
+                    return count(EventGrouping.NONE, partitions);
+                }
             };
 
     /**
@@ -35,4 +40,7 @@ public interface StreamLister {
      * @param partitions whose events are wanted
      */
     EventCounts count(EventGrouping by, IntPredicate partitions) throws IOException;
+
+    /** Counts the streams whose names have a prefix, and their events. */
+    EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException;
 }

@@ -8,6 +8,9 @@ import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.index.Bookmarks;
+import io.sierra.storage.index.IndexFiles;
+import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -24,10 +27,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Carries out a plan. It may be killed at any time, and a new plan then goes on with what is left:
@@ -217,18 +223,18 @@ public final class RepairRun {
         for (BadIndex index : plan.badIndexes()) {
             NavigableSet<Integer> ofBucket =
                     segments.computeIfAbsent(index.bucketId(), _ -> new TreeSet<>());
-            if (index.firstSegment() == index.lastSegment()) { // a run is made of its segments
-                ofBucket.add(index.firstSegment());
-            }
+            IntStream.rangeClosed(index.firstSegment(), index.lastSegment())
+                    .forEach(ofBucket::add);
         }
         addThoseOfAcceptedLosses(segments);
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket : segments.entrySet()) {
+            addRestOfRuns(bucket.getKey(), bucket.getValue());
             addMissing(bucket.getKey(), bucket.getValue());
         }
         return segments;
     }
 
-    /** Adds segments whose old indexes cannot fit, though the check may miss it; no run stays. */
+    /** Adds segments whose old indexes cannot fit, though the check may miss it. */
     private void addThoseOfAcceptedLosses(Map<Integer, NavigableSet<Integer>> segments)
             throws IOException {
         for (SegmentRepair repair : plan.segments()) {
@@ -245,12 +251,25 @@ public final class RepairRun {
         }
     }
 
+    /** Adds the segments that lose their index with the runs of these. */
+    private void addRestOfRuns(int bucketId, NavigableSet<Integer> segments) throws IOException {
+        for (int number : List.copyOf(segments)) {
+            runOf(bucketId, number)
+                    .ifPresent(run -> IntStream.rangeClosed(run.first(), run.last()).forEach(segments::add));
+        }
+        segments.tailSet(store.segments(bucketId).size() - 1).clear(); // the last one has no index
+    }
+
+    private Optional<SegmentRange> runOf(int bucketId, int number) throws IOException {
+        return IndexFiles.runOf(device, SegmentId.bucketDirectory(bucketId), number);
+    }
+
     /** Adds missing indexes before the last one made: only later ones may be yet to be written. */
     private void addMissing(int bucketId, NavigableSet<Integer> segments) throws IOException {
         int last = segments.isEmpty() ? -1 : segments.last();
         for (SegmentFile segment : store.segments(bucketId)) {
             int number = segment.id().segmentNumber();
-            if (number < last && segment.indexFiles().size() < INDEX_FILES) {
+            if (number < last && segment.indexFiles().size() < INDEX_FILES && runOf(bucketId, number).isEmpty()) {
                 segments.add(number);
             }
         }
@@ -260,7 +279,14 @@ public final class RepairRun {
             Map<Integer, NavigableSet<Integer>> segments, boolean ofAcceptedLosses)
             throws IOException {
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket : segments.entrySet()) {
-            newReindex(bucket.getKey()).close(); // deletes the runs
+            int bucketId = bucket.getKey();
+            // A run tells which versions are lost, until the segment itself does.
+            Predicate<SegmentRange> isDue =
+                    run -> !bucket.getValue().subSet(run.first(), run.last() + 1).isEmpty()
+                            && (ofAcceptedLosses || !hasAcceptedLoss(bucketId, run));
+            try (Reindex reindex = newReindex(bucketId)) {
+ reindex.deleteRuns(isDue);
+ }
             for (int number : bucket.getValue()) {
                 SegmentId id = store.segment(bucket.getKey(), number);
                 if (hasAcceptedLoss(id) == ofAcceptedLosses) {
@@ -285,6 +311,11 @@ public final class RepairRun {
                 .anyMatch(segment -> segment.id().equals(id) && segment.hasAcceptedLoss());
     }
 
+    private boolean hasAcceptedLoss(int bucketId, SegmentRange run) {
+        return IntStream.rangeClosed(run.first(), run.last())
+                .anyMatch(number -> hasAcceptedLoss(store.segment(bucketId, number)));
+    }
+
     private Reindex newReindex(int bucketId) throws IOException {
         return new Reindex(device, store.meta().storeId(), bucketId, store.partitionIds(bucketId));
     }
@@ -305,6 +336,10 @@ public final class RepairRun {
         device.rename(repaired, segment.id().dataFile());
         device.syncDirectory(directory);
         device.syncDirectory(side + "/" + directory);
+        if (segment.hasAcceptedLoss()) { // of the open segment, too
+            String bucketDirectory = SegmentId.bucketDirectory(segment.id().bucketId());
+            new Bookmarks(device, bucketDirectory, segment.id().segmentNumber()).deleteParts();
+        }
     }
 
     private void noteUnfinished(int bucketId) throws IOException {

@@ -30,6 +30,9 @@ public final class FrameSearch implements AutoCloseable {
     /** See {@link #expectLossFrom}; -1 if nothing is known to be lost. */
     private long knownLoss = -1;
 
+    /** See {@link #expectFramesUpTo}. */
+    private long provenEnd;
+
     /** Generation of the window's bytes that {@link #frame} reads. */
     private int wrapped;
 
@@ -203,6 +206,11 @@ public final class FrameSearch implements AutoCloseable {
         return largest;
     }
 
+    /** Notes that a {@link Bookmark} proves all before this offset durable: no log ends there. */
+    public void expectFramesUpTo(long fileOffset) {
+        provenEnd = fileOffset;
+    }
+
     /** Whether everything from {@code from} to the end of the file is zero. */
     public boolean isZeroFrom(long from) throws IOException {
         return skipZeros(from) < 0;
@@ -267,7 +275,7 @@ public final class FrameSearch implements AutoCloseable {
         boolean isUnreadable =
                 skipZeros(fileOffset) == fileOffset
                         && window.problemIn(fileOffset, Long.MAX_VALUE) != null;
-        if (isUnreadable || isLossKnownAt(fileOffset)) {
+        if (isUnreadable || fileOffset < provenEnd || isLossKnownAt(fileOffset)) {
             return nextValid >= 0 || verdict == Verdict.DAMAGED_BODY
                     ? Interruption.CORRUPTION
                     : Interruption.ROT_TO_THE_END;

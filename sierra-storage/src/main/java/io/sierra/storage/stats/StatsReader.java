@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 
 /**
  * Gathers {@link StoreStats}. Reads only heads and indexes of sealed segments, and all of the open
@@ -56,7 +57,7 @@ public final class StatsReader {
         long bytes = 0;
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             List<SegmentFile> segments = reader.segments(bucketId);
-            bytes += reader.streamIndexBytes(segments);
+            bytes += reader.streamIndexBytes(bucketId, segments);
             bytes += segments.isEmpty() ? 0 : segments.getLast().lengthBytes();
         }
         return bytes;
@@ -111,7 +112,7 @@ public final class StatsReader {
                                 store.scan(segments.getLast(), false, readBytes),
                                 counts.openSegment());
             }
-            long streamCount = countStreams(bucketId, counts, streamIndexBytes(segments));
+            long streamCount = countStreams(bucketId, counts, streamIndexBytes(bucketId, segments));
             addPartitions(bucketId, end.positions());
             buckets.add(
                     new BucketStats(
@@ -217,10 +218,10 @@ public final class StatsReader {
         return length;
     }
 
-    private long streamIndexBytes(List<SegmentFile> segments) throws IOException {
+    private long streamIndexBytes(int bucketId, List<SegmentFile> segments) throws IOException {
+        Stream<String> ofSegments = segments.stream().flatMap(segment -> segment.indexFiles().stream());
         return store.lengthOf(
-                segments.stream()
-                        .flatMap(segment -> segment.indexFiles().stream())
+                Stream.concat(ofSegments, store.runFiles(bucketId).stream())
                         .filter(path -> path.endsWith(STREAM_INDEX_SUFFIX))
                         .toList());
     }

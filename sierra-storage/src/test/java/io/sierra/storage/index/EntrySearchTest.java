@@ -53,8 +53,7 @@ class EntrySearchTest {
         new IndexWriting(device, () -> false)
                 .writeEvents(
                         IndexFileHeader.of(ID, 0, count, 0),
-                        () ->
-                                new EventCursor() {
+                        new EventCursor() {
                                     private int at = -1;
 
                                     @Override

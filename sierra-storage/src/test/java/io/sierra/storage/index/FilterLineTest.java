@@ -32,7 +32,8 @@ class FilterLineTest {
         SegmentEvents frames = (_, _) -> 0;
         TableStore store =
                 new TableStore(device, new MappingCache(device, 10), "b", frames, () -> false);
-        SealedTable table = store.writeSegment(index, 0, () -> WritePace.PROMPT);
+        index.seal(0);
+        SealedTable table = store.seal(index, () -> WritePace.PROMPT);
         try {
             int passed = 0;
             for (int i = 0; i < 100_000; i++) {

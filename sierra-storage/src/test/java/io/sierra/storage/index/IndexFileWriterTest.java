@@ -33,7 +33,7 @@ class IndexFileWriterTest {
         try (IndexFileWriter writer =
                 IndexFileWriter.create(device, header, () -> WritePace.PROMPT)) {
             for (int i = 0; i < FilterLine.LENGTH; i++) {
-                writer.buffer().put((byte) 0);
+                writer.filter().put((byte) 0);
             }
             writer.commit();
         }

@@ -32,7 +32,7 @@ final class WatchedReplayTest {
                     sink.accept(new Loss(0, 0, 2, List.of(), 1_000));
                     return LENGTH_BYTES;
                 };
-        WatchedReplay.run(lost, 0, noting, read::add, () -> false);
+        WatchedReplay.run(lost, 0, Part.WHOLE, noting, read::add, () -> false);
 
         assertThat(offsets).containsExactly(-1_000L);
         assertThat(read).containsExactly(1_000L, 2_000L);
@@ -40,7 +40,7 @@ final class WatchedReplayTest {
 
     @Test
     void run_tellsHowMuchWasReadSinceItToldLast() throws IOException {
-        long length = WatchedReplay.run(frames, 0, noting, read::add, () -> false);
+        long length = WatchedReplay.run(frames, 0, Part.WHOLE, noting, read::add, () -> false);
 
         assertThat(length).isEqualTo(LENGTH_BYTES);
         assertThat(offsets).containsExactly(1_000L, 1_000L, 2_000L);
@@ -50,7 +50,7 @@ final class WatchedReplayTest {
     @Test
     void run_cancelled_endsBeforeTheNextEvent() {
         assertThatThrownBy(() ->
-                        WatchedReplay.run(frames, 7, noting, read::add, () -> offsets.size() == 2))
+                        WatchedReplay.run(frames, 7, Part.WHOLE, noting, read::add, () -> offsets.size() == 2))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("segment 7");
         assertThat(offsets).hasSize(2);

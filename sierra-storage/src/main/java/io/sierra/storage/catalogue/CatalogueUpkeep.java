@@ -1,0 +1,163 @@
+package io.sierra.storage.catalogue;
+
+import io.sierra.storage.index.BackgroundTask;
+import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.index.IndexOptions;
+import io.sierra.storage.index.MergeLanes;
+import io.sierra.storage.index.SegmentRange;
+import io.sierra.storage.index.WritePace;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.read.BucketReader;
+import io.sierra.storage.read.FrameCursor;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Makes the files of a bucket's catalogue in the background, for the events that the index has in
+ * tables, and has them merged as those are.
+ */
+final class CatalogueUpkeep implements AutoCloseable {
+    /** Most segments that may lack their file without being a backlog. */
+    private static final int MAX_WAITING = 2;
+
+    /** Length of the rest after each segment of a backlog, as a multiple of the work. */
+    private static final int REST_FACTOR = 2;
+
+    /** Frames that may wait for their file before it is written without a rest. */
+    private static final int MAX_WAITING_FRAMES = 100_000;
+
+    private final Device device;
+    private final UUID storeId;
+    private final int bucketId;
+    private final BucketIndex index;
+    private final BucketReader reader;
+    private final RowFiles files;
+    private final BackgroundTask making;
+    private final MergeLanes lanes;
+
+    /** Begins to make the files that are missing. */
+    CatalogueUpkeep(
+            Device device,
+            UUID storeId,
+            int bucketId,
+            BucketIndex index,
+            BucketReader reader,
+            RowFiles files) {
+        this.device = device;
+        this.storeId = storeId;
+        this.bucketId = bucketId;
+        this.index = index;
+        this.reader = reader;
+        this.files = files;
+        String name = "the catalogue of bucket " + bucketId;
+        IndexOptions options = index.options();
+        making = new BackgroundTask("making " + name, options.listing(), options, this::makeNext);
+        lanes = index.lanesFor(name, new Merges());
+        index.onSealed(making::request);
+        making.request();
+    }
+
+    /** Has a file made again that a read has found to be damaged. */
+    void replace(CorruptCatalogueException e) throws IOException {
+        files.drop(e);
+        making.request();
+    }
+
+    /** Makes the first file that is missing; false if there is nothing to do now. */
+    private boolean makeNext() throws IOException {
+        BucketIndex.TablesEnd indexed = index.tablesEnd();
+        RowFileId.Place next;
+        Map<Integer, Long> ends;
+        try (RowFiles.Held held = files.hold()) {
+            next = held.end();
+            ends = held.sequenceEnds();
+        }
+        lanes.request();
+        int waiting = indexed.segment() - next.segment();
+        if (waiting <= 0 && indexed.parts() == 0) return false;
+        long start = System.nanoTime();
+        long[] frames = index.framesOf(next.segment(), id -> ends.getOrDefault(id, 0L));
+        if (waiting <= 0 && frames.length == 0) return false;
+        boolean isLate = waiting <= MAX_WAITING && frames.length > MAX_WAITING_FRAMES;
+        make(next, /* isLast= */ waiting > 0, frames, isLate ? WritePace.PROMPT : WritePace.STEADY);
+        // Not at once for the same tables: frames that are damaged would be read again and again.
+        if (waiting <= MAX_WAITING) return waiting > 0;
+        long workMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+        making.requestAfter(REST_FACTOR * workMillis);
+        return false;
+    }
+
+    private void make(RowFileId.Place place, boolean isLast, long[] frames, WritePace pace)
+            throws IOException {
+        int segment = place.segment();
+        RowFileId id = idOf(new SegmentRange(segment, segment)).ofPart(place.part(), isLast);
+        if (id.isPart()) files.deletePartsFrom(place);
+        RowCursor rows;
+        try (FrameCursor cursor = reader.cursor()) {
+            rows = new SegmentRows(segment, making::isClosed).read(frames, cursor);
+        }
+        write(id, rows, () -> pace);
+    }
+
+    private void write(RowFileId id, RowCursor rows, Supplier<WritePace> pace) throws IOException {
+        new RowFileWriter(device, making::isClosed).write(id, rows, pace);
+        files.add(RowFile.open(device, id));
+    }
+
+    private RowFileId idOf(SegmentRange range) {
+        return new RowFileId(storeId, bucketId, range.first(), range.last());
+    }
+
+    private final class Merges implements MergeLanes.Merged {
+        @Override
+        public List<SegmentRange> ranges() {
+            return files.ids().stream()
+                    .takeWhile(id -> !id.isPart())
+                    .map(RowFileId::segments)
+                    .toList();
+        }
+
+        @Override
+        public int unjoined() {
+            return (int) lastParts().count();
+        }
+
+        private Stream<RowFileId> lastParts() {
+            return files.ids().stream().filter(id -> id.isPart() && id.endsSegment());
+        }
+
+        @Override
+        public boolean joinNext(Supplier<WritePace> pace) throws IOException {
+            Optional<RowFileId> last = lastParts().findFirst();
+            return last.isPresent() && merge(last.get().segments(), pace);
+        }
+
+        @Override
+        public boolean merge(SegmentRange range, Supplier<WritePace> pace) throws IOException {
+            try (RowFiles.Held held = files.hold()) {
+                if (held.end().segment() <= range.last()) return false; // one was dropped meanwhile
+                List<RowFile> inputs = RowFiles.within(range, held.files());
+                if (inputs.size() == 1) return false; // and is made again in one piece
+                write(idOf(range), new MergedRows(inputs.stream().map(RowFile::rows).toList()), pace);
+                return true;
+            } catch (CorruptCatalogueException e) {
+                replace(e);
+                return false;
+            }
+        }
+    }
+
+    /** Cancels the work under way, and begins no more. */
+    @Override
+    public void close() {
+        making.stop();
+        lanes.close();
+        making.close();
+    }
+}

@@ -1,0 +1,72 @@
+package io.sierra.storage.index;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+
+/** A run whose files are whole and in order, mapped for as long as a check needs them. */
+public final class CheckedRun {
+    private final SegmentRange segments;
+    private final List<IndexFile> files;
+    private final SegmentDigests digests;
+
+    /** Segments that it stands for among the {@link Sources}. */
+    private final BitSet used = new BitSet();
+
+    CheckedRun(SegmentRange segments, List<IndexFile> files) throws IOException {
+        this.segments = segments;
+        this.files = files;
+        this.digests = SegmentDigests.of(segments, files);
+    }
+
+    public SegmentRange segments() {
+        return segments;
+    }
+
+    /** Whether it has the entries of a segment whose frames give this digest. */
+    public boolean has(int segment, long digest) {
+        return digests.of(segment) == digest;
+    }
+
+    /** Lets the entries of a segment count among the {@link Sources}. */
+    public void use(int segment) {
+        used.set(segment - segments.first());
+    }
+
+    boolean isUsed(int segment) {
+        return used.get(segment - segments.first());
+    }
+
+    IndexFile file(IndexKind kind) {
+        return files.get(kind.ordinal());
+    }
+
+    /** The event entries of the segments that are used. */
+    EventCursor events() {
+        EventCursor all = new EventIndexFile(file(IndexKind.EVENT)).cursor();
+        return new EventCursor() {
+            @Override
+            public boolean next() throws IOException {
+                while (all.next()) {
+                    if (isUsed(FrameLocation.segmentNumber(all.location()))) return true;
+                }
+                return false;
+            }
+
+            @Override
+            public long hash() {
+                return all.hash();
+            }
+
+            @Override
+            public long location() {
+                return all.location();
+            }
+        };
+    }
+
+    /** The series entries of the segments that are used. */
+    SeriesCursor series(IndexKind kind) {
+        return new ChosenSeries(new SeriesIndexFile(file(kind)).cursor(), this::isUsed);
+    }
+}

@@ -1,0 +1,91 @@
+package io.sierra.storage.index;
+
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * One number for all entries that an index has of a segment, whatever their order. A run is
+ * compared with the frames by these: its segments have no index files, and all of them together do
+ * not fit into memory.
+ */
+public final class SegmentDigests {
+    private final SegmentRange segments;
+    private final long[] digests;
+
+    private SegmentDigests(SegmentRange segments) {
+        this.segments = segments;
+        this.digests = new long[segments.length()];
+    }
+
+    /** The digest of a whole segment's index. */
+    public static long of(OpenIndex index) throws IOException {
+        int segment = index.segmentNumber();
+        SegmentDigests one = new SegmentDigests(new SegmentRange(segment, segment));
+        var _ = one.add(index.events().cursor(segment));
+        var _ = one.add(index.partitions().cursor(segment));
+        var _ = one.add(index.streams().cursor(segment));
+        return one.of(segment);
+    }
+
+    /**
+     * The digests of a run's segments.
+     *
+     * @throws CorruptIndexException if entries are out of order, or of other segments
+     */
+    static SegmentDigests of(SegmentRange run, List<IndexFile> files) throws IOException {
+        SegmentDigests all = new SegmentDigests(run);
+        for (IndexFile file : files) {
+            boolean isSound =
+                    file.header().id().kind() == IndexKind.EVENT
+                            ? all.add(new EventIndexFile(file).cursor())
+                            : all.add(new SeriesIndexFile(file).cursor());
+            if (!isSound) throw file.corrupt("entries are out of order, or of other segments");
+        }
+        return all;
+    }
+
+    long of(int segment) {
+        return digests[segment - segments.first()];
+    }
+
+    /** Returns whether the entries ascend, and are of these segments. */
+    private boolean add(EventCursor events) throws IOException {
+        long hash = 0; // of no event
+        long location = 0;
+        while (events.next()) {
+            int order = Long.compareUnsigned(events.hash(), hash);
+            if (order < 0 || (order == 0 && events.location() < location)) return false;
+            hash = events.hash();
+            location = events.location();
+            int segment = FrameLocation.segmentNumber(location);
+            if (!segments.contains(segment)) return false;
+            add(segment, IndexHash.mix(hash) + location);
+        }
+        return true;
+    }
+
+    private boolean add(SeriesCursor series) throws IOException {
+        long keyHigh = 0;
+        long keyLow = 0;
+        long firstNumber = 0;
+        while (series.next()) {
+            int order = Long.compareUnsigned(series.keyHigh(), keyHigh);
+            if (order == 0) order = Long.compareUnsigned(series.keyLow(), keyLow);
+            if (order < 0 || (order == 0 && series.firstNumber() < firstNumber)) return false;
+            keyHigh = series.keyHigh();
+            keyLow = series.keyLow();
+            firstNumber = series.firstNumber();
+            long digest = IndexHash.mix(IndexHash.mix(keyHigh) + keyLow) + firstNumber;
+            digest = IndexHash.mix(digest) + (series.hasDefaultPartitionKey() ? 1 : 0);
+            for (int i = 0; i < series.count(); i++) {
+                digest = IndexHash.mix(digest) + series.units(i);
+            }
+            add(series.segmentNumber(), digest);
+        }
+        return true;
+    }
+
+    private void add(int segment, long entry) {
+        digests[segment - segments.first()] += IndexHash.mix(entry);
+    }
+}

@@ -1,0 +1,332 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.index.IndexStatus;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.storage.repair.RepairRun;
+import io.sierra.storage.stats.StatsReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Segments that are indexed in parts, through kills, damage and a full disk. */
+final class LongSegmentsTest {
+    private static final int PART_EVENTS = 10;
+    private static final int PARTS = 8;
+    private static final int SEGMENT_EVENTS = PART_EVENTS * PARTS;
+    private static final int MAX_STEPS = 10_000;
+    private static final String FIRST_SEGMENT = "buckets/00000/segments/0000000000";
+    private static final StoreOptions OPTIONS =
+            StoreOptions.defaults()
+                    .withPartitioning(2, 1)
+                    .withSegmentSizeBytes(64 << 20)
+                    .withCacheBytes(0);
+
+    private final Map<String, Long> versions = new HashMap<>();
+    private MemoryDevice disk = new MemoryDevice();
+    private FaultyDevice device = new FaultyDevice(disk);
+    private SteppedBackground background = new SteppedBackground(4);
+    private SegmentLengths lengths =
+            new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, PART_EVENTS, PARTS);
+    private EventStore store;
+    private int appended;
+
+    @BeforeEach
+    void start() throws IOException {
+        start(_ -> {});
+    }
+
+    private void start(Consumer<Faults> trouble) throws IOException {
+        device = new FaultyDevice(disk);
+        trouble.accept(device.faults());
+        background = new SteppedBackground(4);
+ background.neverAllocate(); // a spare file would end the first segment early
+ store = EventStore.open(device, OPTIONS, lengths, background, InstantSource.system(), disk.hashCode());
+    }
+
+    @AfterEach
+    void kill() {
+        device.faults().crashAfter(0);
+        try {
+            store.close();
+        } catch (IOException _) {
+            // as expected of a store without a disk
+        }
+        disk = disk.crashLosingAllUnsynced();
+    }
+
+    /** Appends to old and new streams, each at the version that it has to have. */
+    private void append(int events) {
+        for (int i = 0; i < events; i++, appended++) {
+            String stream = "größe-" + (appended % 3 == 0 ? appended % 7 : appended);
+            AppendResult result = store.append(NewEvents.event(stream, "event " + appended));
+            assertThat(result).isInstanceOf(AppendResult.Appended.class);
+            versions.merge(stream, 0L, (last, _) -> last + 1);
+        }
+    }
+
+    private void appendAndSettle(int events) {
+        for (int i = 0; i < events; i++) {
+            append(1);
+            assertThat(background.settle(MAX_STEPS)).isTrue();
+        }
+    }
+
+    private void check() throws IOException {
+        for (Map.Entry<String, Long> stream : versions.entrySet()) {
+            assertThat(store.streamVersion(StreamId.of(stream.getKey())))
+                    .as(stream.getKey())
+                    .isEqualTo(stream.getValue());
+        }
+        assertThat(StoreOnDisk.payloads(store, 0).size() + StoreOnDisk.payloads(store, 1).size())
+                .isEqualTo(appended);
+    }
+
+    private IndexStatus status() {
+        return store.bucket(0).status().index();
+    }
+
+    /** Offset of a text in the first segment. */
+    private int offsetOf(String payload) throws IOException {
+        byte[] bytes = AtomicFile.read(disk, StoreOnDisk.dataFile(0));
+        return new String(bytes, StandardCharsets.ISO_8859_1).indexOf(payload);
+    }
+
+    @Test
+    void parts_becomeTheIndexOfTheirSegment() throws IOException {
+        appendAndSettle(SEGMENT_EVENTS - 1);
+        assertThat(status().parts()).isEqualTo(PARTS - 1);
+        check();
+
+        appendAndSettle(2);
+        assertThat(disk.list(FIRST_SEGMENT))
+                .containsExactlyInAnyOrder("data.evts", "index.eidx", "partition.pidx", "stream.sidx");
+        check();
+        assertThat(Heard.ofVerify(disk).findings).isEmpty(); // the same to the last byte
+    }
+
+    @Test
+    void segmentsInARun_areOneFileEach() throws IOException {
+        appendAndSettle(4 * SEGMENT_EVENTS + 1);
+
+        assertThat(disk.list(FIRST_SEGMENT)).containsExactly("data.evts");
+        Heard heard = Heard.ofVerify(disk);
+        assertThat(heard.findings).isEmpty();
+        assertThat(heard.notes).isEmpty();
+        assertThat(StatsReader.read(StoreFiles.open(disk), 1, _ -> {}).buckets().getFirst().streams())
+                .isEqualTo(versions.size());
+    }
+
+    @Test
+    void lostLastSegment_isProvedByTheRunBeforeIt() throws IOException {
+        appendAndSettle(4 * SEGMENT_EVENTS + 1);
+        kill();
+        disk.delete(StoreOnDisk.dataFile(4));
+
+        assertThat(Heard.ofVerify(disk).findings).isNotEmpty();
+        start();
+        assertThat(store.bucket(0).damageOf(0)).contains("proves that it had begun");
+    }
+
+    @Test
+    void damageBeforeTheLastBookmark_isNotReadAtTheStartButByTheScrub() throws IOException {
+        appendAndSettle(3 * PART_EVENTS + 5);
+        kill();
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 12"), 1);
+
+        start();
+        assertThat(store.recoveryFindings(0)).isEmpty();
+        assertThat(store.reader().watermark(0) + store.reader().watermark(1)).isEqualTo(appended);
+        assertThat(Heard.ofScrub(disk).findings).singleElement().matches(found -> !found.losses().isEmpty());
+        Heard heard = new Heard();
+        new StoreCheck(StoreFiles.open(disk), heard).scrub(0, 0);
+        assertThat(heard.findings).hasSize(1);
+    }
+
+    @Test
+    void zerosBeforeTheLastBookmark_areDamageAndNotTheEndOfTheLog() throws IOException {
+        appendAndSettle(3 * PART_EVENTS + 5);
+        kill();
+        int from = offsetOf("event 25");
+        try (DeviceFile file = disk.open(StoreOnDisk.dataFile(0))) {
+            file.write(ByteBuffer.allocate(offsetOf("event 34") + 1_000 - from), from);
+            file.sync();
+        }
+
+        for (int starts = 0; starts < 2; starts++) {
+            start();
+            assertThat(store.bucket(0).damageOf(0)).isNotNull();
+            assertThat(store.bucket(0).damageOf(1)).isNotNull();
+            kill();
+        }
+        assertThat(Heard.ofVerify(disk).findings).isNotEmpty();
+
+        StoreFiles files = StoreFiles.open(disk);
+        RepairRun.carryOut(
+                files,
+                RepairPlanner.plan(files, Optional.empty(), Optional.of(Instant.EPOCH.plusSeconds(1)), _ -> {}),
+                Instant.EPOCH,
+                _ -> {});
+        start();
+        assertThat(store.bucket(0).damageOf(0)).isNull();
+        assertThat(Heard.ofVerify(disk).findings).isEmpty();
+    }
+
+    @Test
+    void killBetweenASealAndItsIndex_costsTheLastPartAlone() throws IOException {
+        appendAndSettle(SEGMENT_EVENTS - 1);
+        append(2);
+        kill();
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 12"), 1); // shows a needless read
+
+        start();
+        assertThat(store.recoveryFindings(0)).isEmpty();
+        assertThat(status().rebuilds()).isEqualTo(1);
+        assertThat(status().parts()).isEqualTo(PARTS);
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("dvent 12"), 1);
+        check();
+        appendAndSettle(1);
+        assertThat(status().parts()).isZero();
+        assertThat(Heard.ofVerify(disk).findings).isEmpty();
+    }
+
+    @Test
+    void powerLossAtAnyOperation_losesNothing() throws IOException {
+        appendAndSettle(4 * SEGMENT_EVENTS - 1);
+        append(2);
+        kill();
+        MemoryDevice before = disk;
+        boolean isDone = false;
+        for (int operations = 0; !isDone; operations += 3) {
+            disk = before.copy();
+            start();
+            device.faults().crashAfter(operations);
+            isDone = background.settle(100);
+            disk = disk.crash(new Random(operations));
+            kill();
+
+            start();
+            assertThat(status().rebuilds()).isZero();
+            check();
+            assertThat(background.settle(MAX_STEPS)).isTrue();
+            assertThat(status().runs()).isEqualTo(1);
+            assertThat(Heard.ofVerify(disk).findings).isEmpty();
+            kill();
+        }
+        start();
+    }
+
+    @Test
+    void joinsThatFail_letAppendsGoOnAndSayThatTheyAreLate() throws IOException {
+        device.faults().failAt(Faults.Operation.CREATE, "/index.eidx");
+        for (int i = 0; i < 3 * SEGMENT_EVENTS; i++) {
+            append(1);
+            var _ = background.stepSealing();
+        }
+        var _ = background.settle(20);
+        assertThat(status().areMergesLate()).isTrue();
+        assertThat(status().lastError()).contains("joining");
+        check();
+
+        kill();
+        start();
+        assertThat(status().rebuilds()).isZero();
+        check();
+        assertThat(background.settle(MAX_STEPS)).isTrue();
+        assertThat(status().areMergesLate()).isFalse();
+    }
+
+    @Test
+    void indexThatCannotBeWrittenAtTheStart_waitsInMemoryWithTheLaterParts() throws IOException {
+        appendAndSettle(SEGMENT_EVENTS + 3 * PART_EVENTS + 5);
+        kill();
+        disk.delete(FIRST_SEGMENT + "/stream.sidx");
+
+        start(faults -> faults.failAt(Faults.Operation.CREATE, "idx"));
+        assertThat(status().pendingSeals()).isEqualTo(1 + 3);
+        check();
+        device.faults().heal();
+        assertThat(background.settle(MAX_STEPS)).isTrue();
+        appendAndSettle(SEGMENT_EVENTS);
+        check();
+        assertThat(Heard.ofVerify(disk).findings).isEmpty();
+    }
+
+    @Test
+    void badTableOfAPart_isRebuiltFromItsFramesAlone() throws IOException {
+        lengths = new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, PARTS);
+        kill();
+        start();
+        appendAndSettle(9_001);
+        kill();
+        disk.flipBits(FIRST_SEGMENT + "/part-1.stream.sidx", 70_000, 1);
+
+        start();
+        check();
+        assertThat(status().rebuilds()).isEqualTo(1);
+        assertThat(status().parts()).isEqualTo(3);
+    }
+
+    /** So it comes from a backup, or from a release without parts. */
+    @Test
+    void longOpenSegmentWithoutTables_getsThemAtTheStart() throws IOException {
+        appendAndSettle(SEGMENT_EVENTS - 1);
+        kill();
+        IndexMischief.deleteAll(disk);
+
+        start();
+        assertThat(status().parts()).isEqualTo(1);
+        check();
+        kill();
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 12"), 1);
+        start();
+        assertThat(store.recoveryFindings(0)).isEmpty();
+    }
+
+    @Test
+    void rebuildOfALongSegment_inParts_givesTheSameFiles() throws IOException {
+        lengths = new SegmentLengths(Long.MAX_VALUE, 0, 40_000, PARTS);
+        kill();
+        start();
+        for (int transaction = 0; transaction < 110; transaction++) {
+            List<NewEvent> events =
+                    IntStream.range(0, 1_000)
+                            .mapToObj(n -> NewEvents.event("客户-" + n, ""))
+                            .toList();
+            assertThat(store.append(StoreOnDisk.key(0), events))
+                    .isInstanceOf(AppendResult.Appended.class);
+        }
+        store.close();
+        byte[] joined = AtomicFile.read(disk, FIRST_SEGMENT + "/stream.sidx");
+        IndexMischief.deleteAll(disk);
+
+        start();
+        assertThat(AtomicFile.read(disk, FIRST_SEGMENT + "/stream.sidx")).isEqualTo(joined);
+        assertThat(disk.list(FIRST_SEGMENT)).hasSize(4);
+        assertThat(Heard.ofVerify(disk).findings).isEmpty();
+    }
+}

@@ -1,0 +1,156 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.EventCounts;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Counts and lists of many streams, whose catalogue is in parts, merged files and memory. */
+final class PrefixCountTest {
+    private static final int PARTITIONS = 5;
+    private static final int MAX_STEPS = 10_000;
+    private static final String DIRECTORY = "buckets/00000/catalogue";
+    private static final List<String> BEGINNINGS =
+            List.of("order-", "order-1", "größe-", "客户", "o", "order-with-a-long-common-beginning-");
+    private static final StoreOptions OPTIONS =
+            StoreOptions.defaults().withPartitioning(PARTITIONS, 1).withSegmentSizeBytes(4 << 20);
+    private static final SegmentLengths LENGTHS =
+            new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, /* maxParts= */ 4);
+
+    /** Number of events by partition, of each name. */
+    private final NavigableMap<String, int[]> streams = new TreeMap<>();
+
+    private MemoryDevice disk = new MemoryDevice();
+    private SteppedBackground background = new SteppedBackground(2);
+    private EventStore store;
+
+    @BeforeEach
+    void open() throws IOException {
+        background = new SteppedBackground(2);
+        store = EventStore.open(disk, OPTIONS, LENGTHS, background, InstantSource.system(), streams.size());
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        store.close();
+    }
+
+    private void append(Random random) {
+        int partitionId = random.nextInt(PARTITIONS);
+        List<NewEvent> events = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+            String name = name(random);
+            events.add(NewEvents.event(name, ""));
+            streams.computeIfAbsent(name, _ -> new int[PARTITIONS])[partitionId]++;
+        }
+        assertThat(store.append(StoreOnDisk.key(partitionId), events))
+                .isInstanceOf(AppendResult.Appended.class);
+    }
+
+    private static String name(Random random) {
+        return BEGINNINGS.get(random.nextInt(BEGINNINGS.size()))
+                + random.nextInt(random.nextBoolean() ? 30 : 1_000_000);
+    }
+
+    private void check(Random random) throws IOException {
+        for (int i = 0; i < 12; i++) {
+            String name = name(random);
+            long[] ends = new long[PARTITIONS];
+            Arrays.setAll(ends, id -> random.nextInt(4) == 0 ? 0 : store.reader().watermark(id));
+            check(name.substring(0, 1 + random.nextInt(name.length())), ends);
+        }
+    }
+
+    private void check(String prefix, long[] ends) throws IOException {
+        List<String> expected = new ArrayList<>();
+        long events = 0;
+        for (var stream : streams.subMap(prefix, prefix + Character.MAX_VALUE).entrySet()) {
+            for (int id = 0; id < PARTITIONS; id++) {
+                int count = ends[id] == 0 ? 0 : stream.getValue()[id];
+                if (count > 0) expected.add(stream.getKey() + " " + id + " " + (count - 1));
+                events += count;
+            }
+        }
+        byte[] utf8 = NewEvents.utf8(prefix);
+        assertThat(store.reader().countEvents(utf8, EventGrouping.NONE, ends))
+                .as(prefix)
+                .isEqualTo(new EventCounts(expected.size(), events, new TreeMap<>()));
+        List<String> listed =
+                store.reader().listStreams(new StreamRange(utf8, new byte[0]), 200, ends).streams().stream()
+                        .map(s -> s.streamId() + " " + s.partitionId() + " " + s.lastVersion())
+                        .toList();
+        assertThat(listed).hasSizeGreaterThanOrEqualTo(Math.min(200, expected.size()));
+        assertThat(listed).isEqualTo(expected.subList(0, listed.size()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void throughMergesCrashesAndDamage_eachEventIsCountedOnce(long seed) throws IOException {
+        Random random = new Random(seed);
+        for (int round = 0; round < 130; round++) {
+            append(random);
+            for (int steps = random.nextInt(4); steps > 0; steps--) {
+                var _ = background.step(random);
+            }
+            var _ = background.stepSealing();
+            if (round % 10 == 0) check(random);
+            if (round % 17 == 16) crash(random);
+        }
+        assertThat(background.settle(MAX_STEPS)).isTrue();
+        check(random);
+    }
+
+    private void crash(Random random) throws IOException {
+        MemoryDevice after = disk.crash(random);
+        try {
+            store.close();
+        } catch (IOException _) {
+            // as expected of a store without a disk
+        }
+        disk = after;
+        List<String> files = disk.list(DIRECTORY);
+        if (!files.isEmpty() && random.nextBoolean()) {
+            disk.delete(DIRECTORY + "/" + files.get(random.nextInt(files.size())));
+        }
+        open();
+    }
+
+    /** A damaged block in the middle of the range shows whether it is read. */
+    @Test
+    void count_readsOnlyTheEndsOfItsRange() throws IOException {
+        Random random = new Random(1);
+        while (!disk.list(DIRECTORY).contains("0000000000-0000000003.cidx")) {
+            append(random);
+            assertThat(background.settle(MAX_STEPS)).isTrue();
+        }
+        String path = DIRECTORY + "/0000000000-0000000003.cidx";
+        String bytes = new String(AtomicFile.read(disk, path), StandardCharsets.ISO_8859_1);
+        long[] ends = new long[PARTITIONS];
+        Arrays.setAll(ends, store.reader()::watermark);
+        check("o", ends); // has the first rows of some blocks kept
+        disk.flipBits(path, bytes.indexOf("order-5"), 1);
+
+        check("o", ends);
+        check("o".repeat(300), ends);
+    }
+}
