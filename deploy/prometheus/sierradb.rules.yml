@@ -155,6 +155,14 @@ groups:
           summary: "{{ $labels.instance }} cannot write its indexes"
           description: "index_last_error in INFO persistence says why. Starts take longer without them."
 
+      - alert: SierraDBMergesLag
+        expr: sierradb_index_merges_lag == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} merges its indexes more slowly than it makes them"
+          description: "Appends and reads get slower. The disk is too slow for the load, or full."
+
       # A backup is known to the node that it was made of.
       - alert: SierraDBBackupOld
         expr: time() - (max by (job) (sierradb_last_backup_timestamp_seconds) > 0) > 26 * 3600

@@ -14,6 +14,7 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.Faults;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.stats.StatsReader;
@@ -185,15 +186,28 @@ final class LongSegmentsTest {
         }
         assertThat(Heard.ofVerify(disk).findings).isNotEmpty();
 
-        StoreFiles files = StoreFiles.open(disk);
-        RepairRun.carryOut(
-                files,
-                RepairPlanner.plan(files, Optional.empty(), Optional.of(Instant.EPOCH.plusSeconds(1)), _ -> {}),
-                Instant.EPOCH,
-                _ -> {});
+        acceptLoss();
         start();
         assertThat(store.bucket(0).damageOf(0)).isNull();
         assertThat(Heard.ofVerify(disk).findings).isEmpty();
+    }
+
+    @Test
+    void lostVersionThatThePartKnew_isNotGivenAgain() throws IOException {
+        appendAndSettle(3 * PART_EVENTS + 5);
+        kill();
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 13"), 1);
+
+        acceptLoss();
+        start();
+        assertThat(store.streamVersion(StreamId.of("größe-13"))).isZero();
+    }
+
+    private void acceptLoss() throws IOException {
+        StoreFiles files = StoreFiles.open(disk);
+        Instant now = Instant.ofEpochSecond(1);
+        RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), Optional.of(now), _ -> {});
+        RepairRun.carryOut(files, plan, now, _ -> {});
     }
 
     @Test

@@ -127,7 +127,7 @@ public final class IndexCheck {
         if (!problems.isEmpty()) return null;
         SegmentRange range = new SegmentRange(run.firstSegment(), run.lastSegment());
         try {
-            List<IndexFile> files = sources.map(device, range);
+            List<IndexFile> files = sources.map(device, range, IndexFileId.NO_PART);
             CheckedRun checked = new CheckedRun(range, files);
             for (IndexFile file : files) {
                 IndexFileId id = file.header().id();
@@ -208,9 +208,14 @@ public final class IndexCheck {
      * @param bytesRead takes the number of bytes after each read, and may wait
      */
     public List<Problem> verifyChecksums(Run run, LongConsumer bytesRead) throws IOException {
+        SegmentRange range = new SegmentRange(run.firstSegment(), run.lastSegment());
+        return verifyChecksums(range, IndexFileId.NO_PART, bytesRead);
+    }
+
+    private List<Problem> verifyChecksums(SegmentRange range, int part, LongConsumer bytesRead) throws IOException {
         List<Problem> problems = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {
-            IndexFileId id = idOf(kind, run.firstSegment(), run.lastSegment());
+            IndexFileId id = idOf(kind, range, part);
             try {
                 headerProblem(id).or(() -> blockProblem(id, bytesRead)).ifPresent(problems::add);
             } catch (NoSuchFileException _) {
@@ -233,27 +238,40 @@ public final class IndexCheck {
     }
 
     /**
-     * Shows the index entries of a sealed segment, whether the frames are there or not: first the
-     * sequences of all partitions, then the versions of all streams, each by key, then number.
+     * Shows the index entries of a segment, whether the frames are there or not. Of each table
+     * first the sequences of all partitions, then the versions of all streams, each by key, then
+     * number.
      *
-     * @return whether its files, or those of a run with it, are whole; if not, nothing is shown
+     * @return whether a whole table has all of the segment; if not, those of its parts are shown
      */
     public boolean showSegment(int segment, NumberVisitor sequences, NumberVisitor versions)
             throws IOException {
-        List<Run> places = new ArrayList<>(List.of(new Run(segment, segment)));
-        places.addAll(runs().reversed());
-        for (Run place : places) {
-            SegmentRange range = new SegmentRange(place.firstSegment(), place.lastSegment());
-            if (range.contains(segment) && verifyChecksums(place, _ -> {}).isEmpty()) {
-                try (Sources sources = new Sources(this)) {
-                    List<IndexFile> files = sources.map(device, range);
-                    new SeriesIndexFile(files.get(IndexKind.PARTITION.ordinal())).forEach(segment, sequences);
-                    new SeriesIndexFile(files.get(IndexKind.STREAM.ordinal())).forEach(segment, versions);
-                }
+        SegmentRange own = new SegmentRange(segment, segment);
+        List<SegmentRange> places = new ArrayList<>(List.of(own));
+        places.addAll(IndexPaths.listRuns(device, bucketDirectory).reversed());
+        for (SegmentRange place : places) {
+            if (place.contains(segment)
+                    && show(place, IndexFileId.NO_PART, segment, sequences, versions)) {
                 return true;
             }
         }
+        for (Part part : new Bookmarks(device, bucketDirectory, segment).parts()) {
+            var _ = show(own, part.number(), segment, sequences, versions);
+        }
         return false;
+    }
+
+    /** Shows what a table has of a segment; false if its files are not whole. */
+    private boolean show(
+            SegmentRange range, int part, int segment, NumberVisitor sequences, NumberVisitor versions)
+            throws IOException {
+        if (!verifyChecksums(range, part, _ -> {}).isEmpty()) return false;
+        try (Sources sources = new Sources(this)) {
+            List<IndexFile> files = sources.map(device, range, part);
+            new SeriesIndexFile(files.get(IndexKind.PARTITION.ordinal())).forEach(segment, sequences);
+            new SeriesIndexFile(files.get(IndexKind.STREAM.ordinal())).forEach(segment, versions);
+        }
+        return true;
     }
 
     /** Reads whole blocks, whose length suits {@link Device#MAX_BLOCK_BYTES}. */
@@ -289,7 +307,11 @@ public final class IndexCheck {
         }
     }
 
-    IndexFileId idOf(IndexKind kind, int firstSegment, int lastSegment) {
+    IndexFileId idOf(IndexKind kind, SegmentRange range, int part) {
+        return new IndexFileId(bucketDirectory, kind, range.first(), range.last(), part);
+    }
+
+    private IndexFileId idOf(IndexKind kind, int firstSegment, int lastSegment) {
         return new IndexFileId(bucketDirectory, kind, firstSegment, lastSegment);
     }
 }

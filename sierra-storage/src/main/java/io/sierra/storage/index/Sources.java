@@ -33,7 +33,7 @@ public final class Sources implements AutoCloseable {
 
     /** Adds the files of a segment on a device; they stay open until {@link #close}. */
     public void add(Device device, int segment) throws IOException {
-        files.addAll(map(device, new SegmentRange(segment, segment)));
+        files.addAll(map(device, new SegmentRange(segment, segment), IndexFileId.NO_PART));
     }
 
     /** Adds a run, of which only the segments count that it is told to {@link CheckedRun#use}. */
@@ -42,10 +42,10 @@ public final class Sources implements AutoCloseable {
     }
 
     /** Maps the files of a table until {@link #close}, in the order of their kinds. */
-    List<IndexFile> map(Device device, SegmentRange range) throws IOException {
+    List<IndexFile> map(Device device, SegmentRange range, int part) throws IOException {
         List<IndexFile> mapped = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {
-            IndexFileId id = check.idOf(kind, range.first(), range.last());
+            IndexFileId id = check.idOf(kind, range, part);
             try (DeviceFile file = device.openForReading(id.path())) {
                 MemorySegment bytes = file.map(0, file.size(), arena);
                 mapped.add(IndexFile.open(id, bytes, new VerifiedBlocks(bytes.byteSize())));

@@ -8,9 +8,11 @@
  * <pre>
  * when                                 what                                    by
  * an append is confirmed               entries in memory                       OpenIndex, the bucket's thread
- * a segment has ended                  its three files, see IndexKind               TableStore, index-seal
- * several tables can be merged         a run: the same files of all of them;   Merger, index-merge
- *                                      older runs in it are deleted then
+ * a Part has 40,000 events, or its     its three files, see IndexKind, and     TableStore, index-seal
+ *   segment has ended                    its bookmark; RecentStreams
+ * a segment's parts are written        the same files of the segment           Merger, index-merge
+ * several tables can be merged         a run: the same files of all of them,   Merger, index-merge or index-long
+ *                                        which are deleted then
  * a file is missing or bad at a start  the same file, from the frames          TableRecovery, index-rebuild
  * a look-up, a merge or the scrub      the same file, from the frames          IndexReplacer, their own thread
  *   has met a bad one
@@ -20,7 +22,7 @@
  *
  * <ul>
  *   <li>Appends and reads of clients look up through {@link BucketIndex}: first in the open
- *       indexes, then in the tables (segments and runs), newest first.
+ *       indexes, then in the tables (parts, segments and runs), newest first.
  *   <li>{@code verify}, the scrub and {@code repair} read files beside a server: {@link
  *       IndexCheck}, {@link Sources}.
  *   <li>{@code stats} counts streams by {@link StreamCounts}, {@code dump} finds one by {@link
@@ -39,8 +41,8 @@
  *       offsets. {@link IndexWriting} writes it; {@link EventIndexFile} and {@link SeriesIndexFile}
  *       read it.
  *   <li><b>A look-up</b>: {@link Lookups} asks the {@link SealedTable}s of a {@link Snapshot}, of
- *       which {@link Candidates} selects those that may have the key.
- *   <li><b>Merging</b>: {@link MergePlan} chooses, {@link MergedEvents} and {@link MergedSeries}
+ *       which {@link RecentStreams} and {@link Candidates} select those that may have the key.
+ *   <li><b>Merging</b>: {@link MergePlan} chooses, {@link MergeLanes} says when, {@link MergedEvents} and {@link MergedSeries}
  *       are several indexes as one, {@link WritePace} leaves the disk to the log.
  *   <li><b>A start</b>: {@link IndexRecovery}.
  *   <li><b>Threads</b>: {@link IndexMaintenance}, shared by all buckets.

@@ -14,7 +14,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
-/** Events in damaged frames, as far as good indexes of sealed segments know them. */
+/** Events in damaged frames, as far as good index files know them. */
 final class KnownVersions {
     private static final Comparator<Versions> BY_STREAM =
             Comparator.comparingLong(Versions::keyHigh)

@@ -154,7 +154,7 @@ final class LossAcceptance {
         } else {
             walkFrames(segment);
         }
-        if (!segment.holes.isEmpty() && file.kind() != Kind.OPEN) {
+        if (!segment.holes.isEmpty()) {
             knownVersions.read(
                     new IndexCheck(view.device(), SegmentId.bucketDirectory(bucketId)),
                     file.id().segmentNumber(),
