@@ -379,14 +379,14 @@ public final class LocalNode implements Node {
         int pendingSeals = 0;
         int files = 0;
         long rebuilds = 0;
- boolean areMergesLate = false;
- String lastError = "";
+        boolean areMergesLate = false;
+        String lastError = "";
         for (Bucket bucket : buckets) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
                 IndexStatus index = open.status().index();
                 pendingSeals += index.pendingSeals();
                 files += index.parts() + index.segmentTables() + index.runs();
- areMergesLate |= index.areMergesLate();
+                areMergesLate |= index.areMergesLate();
                 rebuilds += index.rebuilds();
                 if (lastError.isEmpty() && index.lastError() != null) {
                     lastError = "bucket " + bucket.bucketId() + ": " + index.lastError();

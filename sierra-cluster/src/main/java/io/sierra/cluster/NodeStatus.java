@@ -57,7 +57,8 @@ public record NodeStatus(
      *     it has succeeded
      * @param areMergesLate whether the merges of a bucket are slower than its appends
      */
-    public record Indexes(int pendingSeals, int files, long rebuilds, String lastError, boolean areMergesLate) {
+    public record Indexes(
+            int pendingSeals, int files, long rebuilds, String lastError, boolean areMergesLate) {
         /** Indexes whose merges keep up. */
         public Indexes(int pendingSeals, int files, long rebuilds, String lastError) {
             this(pendingSeals, files, rebuilds, lastError, /* areMergesLate= */ false);

@@ -314,7 +314,9 @@ public final class EventStore implements AutoCloseable {
                         options.eraseDelayMillis());
         int count = partitioning.bucketCount();
         IndexOptions indexOptions =
-                background.indexes().within(options.indexBytes(), count, options.segmentSizeBytes());
+                background
+                        .indexes()
+                        .within(options.indexBytes(), count, options.segmentSizeBytes());
         List<FutureTask<Bucket>> recoveries = new ArrayList<>();
         for (int id = 0; id < count; id++) {
             int bucketId = id;
@@ -327,7 +329,7 @@ public final class EventStore implements AutoCloseable {
                                     partitioning,
                                     files,
                                     indexOptions,
- options.cacheBytes() / count,
+                                    options.cacheBytes() / count,
                                     random,
                                     quorum,
                                     new Damage())));

@@ -1,10 +1,12 @@
 package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.bucket.DamageListener;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
@@ -23,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,8 +68,15 @@ final class LongSegmentsTest {
         device = new FaultyDevice(disk);
         trouble.accept(device.faults());
         background = new SteppedBackground(4);
- background.neverAllocate(); // a spare file would end the first segment early
- store = EventStore.open(device, OPTIONS, lengths, background, InstantSource.system(), disk.hashCode());
+        background.neverAllocate(); // a spare file would end the first segment early
+        store =
+                EventStore.open(
+                        device,
+                        OPTIONS,
+                        lengths,
+                        background,
+                        InstantSource.system(),
+                        disk.hashCode());
     }
 
     @AfterEach
@@ -125,7 +135,8 @@ final class LongSegmentsTest {
 
         appendAndSettle(2);
         assertThat(disk.list(FIRST_SEGMENT))
-                .containsExactlyInAnyOrder("data.evts", "index.eidx", "partition.pidx", "stream.sidx");
+                .containsExactlyInAnyOrder(
+                        "data.evts", "index.eidx", "partition.pidx", "stream.sidx");
         check();
         assertThat(Heard.ofVerify(disk).findings).isEmpty(); // the same to the last byte
     }
@@ -138,7 +149,11 @@ final class LongSegmentsTest {
         Heard heard = Heard.ofVerify(disk);
         assertThat(heard.findings).isEmpty();
         assertThat(heard.notes).isEmpty();
-        assertThat(StatsReader.read(StoreFiles.open(disk), 1, _ -> {}).buckets().getFirst().streams())
+        assertThat(
+                        StatsReader.read(StoreFiles.open(disk), 1, _ -> {})
+                                .buckets()
+                                .getFirst()
+                                .streams())
                 .isEqualTo(versions.size());
     }
 
@@ -162,7 +177,9 @@ final class LongSegmentsTest {
         start();
         assertThat(store.recoveryFindings(0)).isEmpty();
         assertThat(store.reader().watermark(0) + store.reader().watermark(1)).isEqualTo(appended);
-        assertThat(Heard.ofScrub(disk).findings).singleElement().matches(found -> !found.losses().isEmpty());
+        assertThat(Heard.ofScrub(disk).findings)
+                .singleElement()
+                .matches(found -> !found.losses().isEmpty());
         Heard heard = new Heard();
         new StoreCheck(StoreFiles.open(disk), heard).scrub(0, 0);
         assertThat(heard.findings).hasSize(1);
@@ -201,6 +218,60 @@ final class LongSegmentsTest {
         acceptLoss();
         start();
         assertThat(store.streamVersion(StreamId.of("größe-13"))).isZero();
+    }
+
+    @Test
+    void reindex_letsTheNextStartReadAllOfTheOpenSegment() throws IOException {
+        appendAndSettle(3 * PART_EVENTS + 5);
+        kill();
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 13"), 1);
+
+        StoreOnDisk.reindex(disk); // drops the notes of damage that it has not met
+        start();
+        assertThat(store.recoveryFindings(0)).anyMatch(finding -> finding.contains("damaged"));
+    }
+
+    @Test
+    void partThatWasRebuiltDuringDamage_doesNotOutliveTheRepair() throws IOException {
+        lengths = new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, PARTS);
+        kill();
+        start();
+        appendAndSettle(6_001);
+        kill();
+        int damaged = offsetOf("event 3100");
+        disk.flipBits(StoreOnDisk.dataFile(0), damaged, 1);
+        disk.flipBits(FIRST_SEGMENT + "/part-1.stream.sidx", 70_000, 1);
+        start();
+        assertThatThrownBy(this::check).isInstanceOfAny(IOException.class, AssertionError.class);
+        assertThat(status().rebuilds()).isEqualTo(1);
+        kill();
+        disk.flipBits(StoreOnDisk.dataFile(0), damaged, 1);
+
+        StoreFiles files = StoreFiles.open(disk);
+        RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), Optional.empty(), _ -> {});
+        RepairRun.carryOut(files, plan, Instant.EPOCH, _ -> {});
+        start();
+        check();
+    }
+
+    @Test
+    void damageThatAReadMeetsBeforeTheLastBookmark_isReported() throws IOException {
+        appendAndSettle(3 * PART_EVENTS + 5);
+        List<Long> reported = new ArrayList<>();
+        store.onDamage(
+                new DamageListener() {
+                    @Override
+                    public void onPartitionFailed(int partitionId) {}
+
+                    @Override
+                    public void onDamagedFrame(int bucketId, long frameLocation) {
+                        reported.add(frameLocation);
+                    }
+                });
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 13"), 1);
+
+        assertThatThrownBy(this::check).isInstanceOf(IOException.class);
+        assertThat(reported).hasSize(1);
     }
 
     private void acceptLoss() throws IOException {

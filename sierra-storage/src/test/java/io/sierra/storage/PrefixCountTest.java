@@ -31,7 +31,13 @@ final class PrefixCountTest {
     private static final int MAX_STEPS = 10_000;
     private static final String DIRECTORY = "buckets/00000/catalogue";
     private static final List<String> BEGINNINGS =
-            List.of("order-", "order-1", "größe-", "客户", "o", "order-with-a-long-common-beginning-");
+            List.of(
+                    "order-",
+                    "order-1",
+                    "größe-",
+                    "客户",
+                    "o",
+                    "order-with-a-long-common-beginning-");
     private static final StoreOptions OPTIONS =
             StoreOptions.defaults().withPartitioning(PARTITIONS, 1).withSegmentSizeBytes(4 << 20);
     private static final SegmentLengths LENGTHS =
@@ -47,7 +53,9 @@ final class PrefixCountTest {
     @BeforeEach
     void open() throws IOException {
         background = new SteppedBackground(2);
-        store = EventStore.open(disk, OPTIONS, LENGTHS, background, InstantSource.system(), streams.size());
+        store =
+                EventStore.open(
+                        disk, OPTIONS, LENGTHS, background, InstantSource.system(), streams.size());
     }
 
     @AfterEach
@@ -96,7 +104,11 @@ final class PrefixCountTest {
                 .as(prefix)
                 .isEqualTo(new EventCounts(expected.size(), events, new TreeMap<>()));
         List<String> listed =
-                store.reader().listStreams(new StreamRange(utf8, new byte[0]), 200, ends).streams().stream()
+                store
+                        .reader()
+                        .listStreams(new StreamRange(utf8, new byte[0]), 200, ends)
+                        .streams()
+                        .stream()
                         .map(s -> s.streamId() + " " + s.partitionId() + " " + s.lastVersion())
                         .toList();
         assertThat(listed).hasSizeGreaterThanOrEqualTo(Math.min(200, expected.size()));

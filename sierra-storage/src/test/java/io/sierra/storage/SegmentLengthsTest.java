@@ -39,7 +39,8 @@ final class SegmentLengthsTest {
             int segments = disk.bucket().status().segments();
             assertThat(segments).isBetween(3, 6);
             for (int segment = 0; segment < segments; segment++) {
-                assertThat(disk.entries(segment)).isBetween(1, 10 * SegmentLengths.DEFAULT.maxParts());
+                assertThat(disk.entries(segment))
+                        .isBetween(1, 10 * SegmentLengths.DEFAULT.maxParts());
             }
             disk.restart();
             assertThat(disk.payloads(0)).hasSize(300);

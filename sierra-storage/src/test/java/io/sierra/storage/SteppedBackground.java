@@ -16,7 +16,7 @@ final class SteppedBackground implements Background {
     private final ManualExecutor listing = new ManualExecutor();
     private final IndexOptions indexes;
     private final long startNanos = System.nanoTime();
- private boolean isAllocating = true;
+    private boolean isAllocating = true;
 
     SteppedBackground(int fanOut) {
         this.indexes =

@@ -199,7 +199,7 @@ final class VerifyTest {
     @ValueSource(
             strings = {
                 "segments/0000000008/index.eidx",
-"segments/0000000008/partition.pidx",
+                "segments/0000000008/partition.pidx",
                 "segments/0000000008/stream.sidx",
                 "runs/0000000000-0000000003/index.eidx",
                 "runs/0000000000-0000000003/stream.sidx"
@@ -211,7 +211,8 @@ final class VerifyTest {
 
         Finding finding = theOnly(verify(), Kind.INDEX);
         assertThat(finding.file()).endsWith(name);
-        assertThat(finding.fileOffset()).isEqualTo(name.startsWith("runs") ? 0 : offset & -8); // a run tells the block
+        assertThat(finding.fileOffset())
+                .isEqualTo(name.startsWith("runs") ? 0 : offset & -8); // a run tells the block
         Finding scrubbed = theOnly(scrub(), Kind.INDEX);
         assertThat(scrubbed.file()).endsWith(name);
     }
@@ -297,7 +298,7 @@ final class VerifyTest {
 
     @Test
     void indexOfAnotherSegment_isFound() throws IOException {
- StoreOnDisk.reindex(disk.disk()); // leaves no run
+        StoreOnDisk.reindex(disk.disk()); // leaves no run
         copy(
                 "buckets/00000/segments/0000000002/index.eidx",
                 "buckets/00000/segments/0000000003/index.eidx");

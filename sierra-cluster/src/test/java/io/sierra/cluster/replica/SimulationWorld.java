@@ -55,7 +55,7 @@ record SimulationWorld(
                         random.nextInt(50_000, 100_000),
                         random.nextInt(50_000, 100_000),
                         random.nextInt(2) == 0 ? random.nextInt(10, 100) : Integer.MAX_VALUE,
- random.nextInt(1, 12));
+                        random.nextInt(1, 12));
         ReplicaLimits product = ReplicaLimits.of(partitions, threads, segmentBytes);
         ReplicaLimits limits =
                 new ReplicaLimits(

@@ -139,7 +139,10 @@ final class StoreMetrics {
                 "index_seals_pending",
                 "Indexes that wait in memory to be written.",
                 indexes.pendingSeals());
-        out.gauge("index_tables", "Indexes in files, which a look-up may have to ask.", indexes.files());
+        out.gauge(
+                "index_tables",
+                "Indexes in files, which a look-up may have to ask.",
+                indexes.files());
         out.gauge(
                 "index_merges_lag",
                 "1 while indexes are merged more slowly than they are made, else 0.",

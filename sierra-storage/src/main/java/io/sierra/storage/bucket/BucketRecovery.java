@@ -113,7 +113,7 @@ public final class BucketRecovery {
                         sealed,
                         indexOptions);
         try {
-            
+
             ByteBuffer batch = SegmentWriter.newBatch(files.segmentSizeBytes());
             SegmentId segment = files.segment(bucketId, Math.max(last, 0));
             LastSegmentRecovery recovery =

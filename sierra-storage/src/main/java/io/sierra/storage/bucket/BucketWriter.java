@@ -425,8 +425,6 @@ final class BucketWriter implements AutoCloseable {
                 : diskFull();
     }
 
-    
-
     /** A buffer with room for so many bytes, whose place is that of {@link #stamp}. */
     ByteBuffer reserve(int lengthBytes) {
         return segmentWriter.reserve(lengthBytes);
@@ -660,8 +658,8 @@ final class BucketWriter implements AutoCloseable {
 
     /**
      * Makes everything durable, notes that in the log and closes the files. The next start reads
-     * the last part of the open segment, so one longer than {@link SegmentLengths#sealAtCloseBytes} is
-     * sealed. Allocated and unused room is given back.
+     * the last part of the open segment, so one longer than {@link SegmentLengths#sealAtCloseBytes}
+     * is sealed. Allocated and unused room is given back.
      */
     @Override
     public void close() throws IOException {

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the last segment of a bucket from its last {@link Bookmark} on, tells corruption from a truncated tail, see {@link
- * Interruption}, and makes everything that is left durable.
+ * Reads the last segment of a bucket from its last {@link Bookmark} on, tells corruption from a
+ * truncated tail, see {@link Interruption}, and makes everything that is left durable.
  *
  * <p>Corruption with a readable header concerns the partition in it. Without one it concerns each
  * partition of the bucket, unless a later entry proves, by its chain, that no entry of that
@@ -85,8 +85,8 @@ final class LastSegmentRecovery {
             BucketFiles files,
             SegmentId segment,
             Map<Integer, PartitionLog> logs,
- IndexRecovery indexes,
- DamageNotes notes,
+            IndexRecovery indexes,
+            DamageNotes notes,
             List<String> findings) {
         this.files = files;
         this.segment = segment;
@@ -121,7 +121,8 @@ final class LastSegmentRecovery {
             search.expectLossFrom(notes.unreadOffset(segment.segmentNumber()));
             String bucketDirectory = SegmentId.bucketDirectory(segment.bucketId());
             search.expectFramesUpTo(
-                    new Bookmarks(files.device(), bucketDirectory, segment.segmentNumber()).provenEnd());
+                    new Bookmarks(files.device(), bucketDirectory, segment.segmentNumber())
+                            .provenEnd());
             checkHead(search, file);
             LogReplay replay = new LogReplay(fileName, logs);
             end = readFrames(search, replay);

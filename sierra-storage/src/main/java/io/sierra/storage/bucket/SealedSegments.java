@@ -6,7 +6,9 @@ import io.sierra.storage.index.Part;
 import io.sierra.storage.index.SegmentEvents;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.Bookmark;
+import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
@@ -191,6 +193,18 @@ final class SealedSegments implements SegmentEvents {
     @Override
     public long replay(int segmentNumber, Part part, EventSink sink) throws IOException {
         return replayFrames(segmentNumber, part, sink).end;
+    }
+
+    @Override
+    public long eventsBefore(int segmentNumber) {
+        try (FrameSearch search = files.search(files.segment(bucketId, segmentNumber))) {
+            boolean isThere =
+                    search.look(SegmentHeader.LENGTH_BYTES) == Verdict.VALID
+                            && search.frame().kind() == FrameKind.CHECKPOINT;
+            return isThere ? Checkpoint.events(search.frame().checkpoint()) : 0;
+        } catch (IOException _) {
+            return 0;
+        }
     }
 
     @Override

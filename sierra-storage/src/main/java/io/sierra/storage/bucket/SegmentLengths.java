@@ -7,9 +7,9 @@ package io.sierra.storage.bucket;
  * @param spareAfterBytes bytes added to a segment before a file for the next one is prepared
  * @param sealAtCloseBytes an open segment with more than this is sealed when the store is closed,
  *     because the next start would read its last part
- * @param maxEvents of a {@link io.sierra.storage.index.Part}; 1 or more. Its index is on the heap until it has so many, and
- *     a start after a crash reads its frames, with code that is not compiled yet: 256 MiB of small
- *     events would take more than three seconds
+ * @param maxEvents of a {@link io.sierra.storage.index.Part}; 1 or more. Its index is on the heap
+ *     until it has so many, and a start after a crash reads its frames, with code that is not
+ *     compiled yet: 256 MiB of small events would take more than three seconds
  * @param maxParts of a segment; 1 or more. Look-ups ask the table of each one
  */
 public record SegmentLengths(

@@ -10,6 +10,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,14 @@ final class CatalogueUpkeep implements AutoCloseable {
     /** Frames that may wait for their file before it is written without a rest. */
     private static final int MAX_WAITING_FRAMES = 100_000;
 
+    /** Frames of one file, whose rows are on the heap until it is written. */
+    private static final int MAX_FRAMES = 200_000;
+
+    /** Parts after which the rest of a segment is one: damaged frames never get into any. */
+    private static final int MAX_PARTS = 100;
+
+    private static final BucketIndex.TablesEnd NOTHING = new BucketIndex.TablesEnd(0, 0);
+
     private final Device device;
     private final UUID storeId;
     private final int bucketId;
@@ -40,6 +49,9 @@ final class CatalogueUpkeep implements AutoCloseable {
     private final RowFiles files;
     private final BackgroundTask making;
     private final MergeLanes lanes;
+
+    /** End of the index's tables when all of their events last had files. */
+    private volatile BucketIndex.TablesEnd filed = NOTHING;
 
     /** Begins to make the files that are missing. */
     CatalogueUpkeep(
@@ -66,7 +78,13 @@ final class CatalogueUpkeep implements AutoCloseable {
     /** Has a file made again that a read has found to be damaged. */
     void replace(CorruptCatalogueException e) throws IOException {
         files.drop(e);
+        filed = NOTHING;
         making.request();
+    }
+
+    /** Whether there may be events that have a table of the index and no file. */
+    boolean isBehind() {
+        return !filed.equals(index.tablesEnd());
     }
 
     /** Makes the first file that is missing; false if there is nothing to do now. */
@@ -80,14 +98,22 @@ final class CatalogueUpkeep implements AutoCloseable {
         }
         lanes.request();
         int waiting = indexed.segment() - next.segment();
-        if (waiting <= 0 && indexed.parts() == 0) return false;
         long start = System.nanoTime();
         long[] frames = index.framesOf(next.segment(), id -> ends.getOrDefault(id, 0L));
-        if (waiting <= 0 && frames.length == 0) return false;
-        boolean isLate = waiting <= MAX_WAITING && frames.length > MAX_WAITING_FRAMES;
-        make(next, /* isLast= */ waiting > 0, frames, isLate ? WritePace.PROMPT : WritePace.STEADY);
-        // Not at once for the same tables: frames that are damaged would be read again and again.
-        if (waiting <= MAX_WAITING) return waiting > 0;
+        boolean areAll = frames.length <= MAX_FRAMES || next.part() >= MAX_PARTS;
+        if (waiting > 0 || frames.length > 0) {
+            boolean isLate = waiting <= MAX_WAITING && frames.length > MAX_WAITING_FRAMES;
+            make(
+                    next,
+                    /* isLast= */ waiting > 0 && areAll,
+                    areAll ? frames : Arrays.copyOf(frames, MAX_FRAMES),
+                    isLate ? WritePace.PROMPT : WritePace.STEADY);
+        }
+        if (waiting <= 0 && areAll) {
+            filed = indexed; // and no second try: damaged frames would be read again and again
+            return false;
+        }
+        if (waiting <= MAX_WAITING) return true;
         long workMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         making.requestAfter(REST_FACTOR * workMillis);
         return false;
@@ -144,7 +170,10 @@ final class CatalogueUpkeep implements AutoCloseable {
                 if (held.end().segment() <= range.last()) return false; // one was dropped meanwhile
                 List<RowFile> inputs = RowFiles.within(range, held.files());
                 if (inputs.size() == 1) return false; // and is made again in one piece
-                write(idOf(range), new MergedRows(inputs.stream().map(RowFile::rows).toList()), pace);
+                write(
+                        idOf(range),
+                        new MergedRows(inputs.stream().map(RowFile::rows).toList()),
+                        pace);
                 return true;
             } catch (CorruptCatalogueException e) {
                 replace(e);

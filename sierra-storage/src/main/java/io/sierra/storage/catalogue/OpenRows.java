@@ -12,8 +12,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntPredicate;
 
 /**
- * Rows of the events that no file of the catalogue has yet: those whose index is in memory, and a few more at most. They are read when somebody asks, and kept, so an append costs nothing and
- * each event is read once.
+ * Rows of the events that no file of the catalogue has yet: those whose index is in memory, and a
+ * few more at most. They are read when somebody asks, and kept, so an append costs nothing and each
+ * event is read once.
  */
 final class OpenRows {
     private final BucketReader reader;
@@ -50,7 +51,7 @@ final class OpenRows {
     synchronized void catchUp(IntPredicate partitions) throws IOException {
         EventRows added = new EventRows();
         Map<Integer, Long> ends = new HashMap<>();
- for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
+        for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
             int id = partition.getKey();
             long first = next.getOrDefault(id, 0L);
             long end = partition.getValue().end();

@@ -102,6 +102,21 @@ final class Row implements Comparable<Row> {
         return (number() >>> Short.SIZE) - DAY_BIAS;
     }
 
+    /** The {@link RowKind#WEIGHT} of one event. */
+    static long weightOf(long streamVersion) {
+        return 2 + (streamVersion == 0 ? 1 : 0);
+    }
+
+    /** Streams that begin in the row of a stream: 1 or 0. */
+    long streams() {
+        return value(RowKind.WEIGHT) & 1;
+    }
+
+    /** Events that the row of a stream stands for. */
+    long events() {
+        return value(RowKind.WEIGHT) >>> 1;
+    }
+
     /** Bytes that it takes in a block. */
     int lengthBytes() {
         return HEAD_BYTES + nameEnd - nameStart + (1 + kind.valueCount()) * Long.BYTES;

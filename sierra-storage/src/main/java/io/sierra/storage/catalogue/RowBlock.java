@@ -16,6 +16,7 @@ final class RowBlock {
     private static final int CHECKSUM_OFFSET = 0;
     private static final int END_OFFSET = CHECKSUM_OFFSET + Integer.BYTES;
     private static final int ROWS_OFFSET = END_OFFSET + Integer.BYTES;
+
     private RowBlock() {}
 
     /** An empty block to put rows into. */

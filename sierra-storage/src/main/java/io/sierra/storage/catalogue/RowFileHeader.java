@@ -64,7 +64,7 @@ record RowFileHeader(RowFileId id, long blockCount, long firstNanos, long lastNa
                         && buffer.getInt(MAGIC_OFFSET) == MAGIC
                         && buffer.getShort(VERSION_OFFSET) == VERSION
                         && buffer.getShort(PART_OFFSET) == id.partCode()
- && buffer.getInt(CHECKSUM_OFFSET) == checksum(buffer);
+                        && buffer.getInt(CHECKSUM_OFFSET) == checksum(buffer);
         if (!isWhole) return null;
         UUID store =
                 new UUID(
@@ -75,7 +75,9 @@ record RowFileHeader(RowFileId id, long blockCount, long firstNanos, long lastNa
                         store,
                         buffer.getInt(BUCKET_ID_OFFSET),
                         buffer.getInt(FIRST_SEGMENT_OFFSET),
-                        buffer.getInt(LAST_SEGMENT_OFFSET), id.part(), id.endsSegment());
+                        buffer.getInt(LAST_SEGMENT_OFFSET),
+                        id.part(),
+                        id.endsSegment());
         return found.equals(id)
                 ? new RowFileHeader(
                         id,

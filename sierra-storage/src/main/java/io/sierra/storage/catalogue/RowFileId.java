@@ -13,11 +13,16 @@ import java.util.regex.Pattern;
  * @param firstSegment first segment that it covers
  * @param lastSegment inclusive
  * @param part number of the part of that one segment, or {@link #NO_PART}. A part has the events
- *     after those of the part before; it need not end where one of the index does
+ *     after those of the part before; it need not end where a part of the index does
  * @param endsSegment false for a part that others are to follow
  */
 record RowFileId(
-        UUID storeId, int bucketId, int firstSegment, int lastSegment, int part, boolean endsSegment) {
+        UUID storeId,
+        int bucketId,
+        int firstSegment,
+        int lastSegment,
+        int part,
+        boolean endsSegment) {
     /** Stands for all events of the segments. */
     static final int NO_PART = -1;
 
@@ -66,7 +71,8 @@ record RowFileId(
     String path() {
         return isPart()
                 ? "%s/%010d.part-%d%s.cidx"
-                        .formatted(directory(bucketId), firstSegment, part, endsSegment ? "-last" : "")
+                        .formatted(
+                                directory(bucketId), firstSegment, part, endsSegment ? "-last" : "")
                 : "%s/%010d-%010d.cidx".formatted(directory(bucketId), firstSegment, lastSegment);
     }
 

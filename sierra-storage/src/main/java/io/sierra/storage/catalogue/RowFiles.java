@@ -125,7 +125,11 @@ final class RowFiles implements AutoCloseable {
         next.sort(OLDEST_FIRST);
         files = next;
         noteTimes(added);
-        delete(replaced);
+        for (RowFile file : replaced) {
+            file.release();
+            // A join and a segment that was made again meanwhile have the same name.
+            if (!file.id().equals(id)) device.delete(file.id().path());
+        }
     }
 
     /** Drops a file that is damaged, with all parts of its segment: others would end elsewhere. */

@@ -36,9 +36,8 @@ final class RowSums {
         if (row.kind() == RowKind.PARTITION) partitions++;
         if (row.kind() != RowKind.STREAM) return;
         long[] total = totals.computeIfAbsent(row.partitionId(), _ -> new long[2]);
-        long weight = row.value(RowKind.WEIGHT);
-        total[0] += weight & 1;
-        total[1] += weight >>> 1;
+        total[0] += row.streams();
+ total[1] += row.events();
     }
 
     /** Notes that the next row is the first of a block. */

@@ -50,20 +50,21 @@ final class RowTally {
     void add(Row row) {
         boolean isCounted = row.kind() == RowKind.PARTITION || row.kind() == groups;
         if (!isCounted || !partitions.test(row.partitionId())) return;
-        
+
         switch (row.kind()) {
             case PARTITION -> tally.add(row.value(2), row.value(1));
             case NAME -> tally.addName(row.name(), row.value(0));
             case DAY -> tally.addDay(row.day(), row.value(0));
-            case SEGMENT, STREAM, SUM -> throw new IllegalStateException(row.kind() + " is not counted");
+            case SEGMENT, STREAM, SUM ->
+                    throw new IllegalStateException(row.kind() + " is not counted");
         }
     }
 
     /** Adds streams up to a row, exclusive, and their events. */
     void addStreams(RowCursor rows, Row end) throws IOException {
         for (Row row = rows.next(); row != null && row.compareTo(end) < 0; row = rows.next()) {
-            long weight = row.value(RowKind.WEIGHT);
-            if (partitions.test(row.partitionId())) tally.add(weight & 1, weight >>> 1);
+            
+            if (partitions.test(row.partitionId())) tally.add(row.streams(), row.events());
         }
     }
 

@@ -16,7 +16,7 @@ final class SegmentRows {
 
     private final int segment;
     private final BooleanSupplier cancelled;
-    
+
     private final EventRows rows = new EventRows();
 
     /**
@@ -30,8 +30,8 @@ final class SegmentRows {
     }
 
     /**
-     * Reads frames of the segment, and shows the rows. Damaged frames are left out: their
-     * events cannot be read until a repair, which has the rows made again.
+     * Reads frames of the segment, and shows the rows. Damaged frames are left out: their events
+     * cannot be read until a repair, which has the rows made again.
      *
      * @param locations of the frames with confirmed events, ascending
      */
@@ -47,8 +47,8 @@ final class SegmentRows {
             } catch (CorruptSegmentException e) {
                 LOG.warn("left out of the list of streams: {}", e.getMessage());
             }
-            }
- rows.addSegment(segment);
- return rows.cursor();
+        }
+        rows.addSegment(segment);
+        return rows.cursor();
     }
 }

@@ -34,7 +34,7 @@ final class StreamRows {
         rows.putLong(event.partitionKeyMostSignificantBits());
         rows.putLong(event.partitionKeyLeastSignificantBits());
         rows.putLong(event.streamVersion()).putLong(event.timestampNanos());
-        rows.putLong(event.streamVersion() == 0 ? 3 : 2);
+        rows.putLong(Row.weightOf(event.streamVersion()));
     }
 
     private void makeRoom(int lengthBytes) {

@@ -43,8 +43,7 @@ public final class StoreCheck {
      *
      * @param isVerify false for the scrub, which ends at the last bookmark of an open segment
      */
-    private static long bytesOf(StoreFiles files, boolean isVerify)
-            throws IOException {
+    private static long bytesOf(StoreFiles files, boolean isVerify) throws IOException {
         long bytes = 0;
         for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
             for (SegmentFile segment : files.segments(bucket)) {
@@ -77,8 +76,8 @@ public final class StoreCheck {
     }
 
     /**
-     * Reads from the disk all that a start does not, one bucket after the other: every frame and the
-     * logs, and the checksums of the indexes.
+     * Reads from the disk all that a start does not, one bucket after the other: every frame and
+     * the logs, and the checksums of the indexes.
      */
     public CheckCounts scrub() throws IOException {
         CheckCounts counts = CheckCounts.NONE;
@@ -94,8 +93,8 @@ public final class StoreCheck {
     }
 
     /**
-     * Does the same for one segment and its index, as far as the segment itself shows its
-     * losses: nothing is found if its checkpoint is damaged, or after the last bookmark.
+     * Does the same for one segment and its index, as far as the segment itself shows its losses:
+     * nothing is found if its checkpoint is damaged, or after the last bookmark.
      */
     public CheckCounts scrub(int bucketId, int segmentNumber) throws IOException {
         return new BucketCheck(files, bucketId, null, files.holder().isPresent(), listener)

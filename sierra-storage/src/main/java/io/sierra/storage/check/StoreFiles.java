@@ -333,7 +333,8 @@ public final class StoreFiles implements AutoCloseable {
         long end = provenEnd(open.id());
         return end == 0
                 ? null
-                : new SegmentFile(open.id(), open.kind(), end, open.lengthBytes(), open.indexFiles());
+                : new SegmentFile(
+                        open.id(), open.kind(), end, open.lengthBytes(), open.indexFiles());
     }
 
     private long provenEnd(SegmentId id) throws IOException {
@@ -363,7 +364,8 @@ public final class StoreFiles implements AutoCloseable {
         long unread = dataEnd == SegmentFile.UNKNOWN_END ? unreadOffset(id) : -1;
         long provenEnd = dataEnd == SegmentFile.UNKNOWN_END ? provenEnd(id) : 0;
         String path = id.dataFile();
- DeviceFile file = uncached ? device.openUncachedForReading(path) : device.openForReading(path);
+        DeviceFile file =
+                uncached ? device.openUncachedForReading(path) : device.openForReading(path);
         FrameScan scan =
                 new FrameScan(
                         id,

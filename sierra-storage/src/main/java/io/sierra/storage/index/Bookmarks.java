@@ -88,7 +88,7 @@ public final class Bookmarks {
     }
 
     /** Deletes all files of parts. */
-    public void deleteParts() throws IOException {
+    void deleteParts() throws IOException {
         delete(Bookmarks::isOfPart);
     }
 

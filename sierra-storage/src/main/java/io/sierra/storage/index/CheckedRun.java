@@ -2,21 +2,22 @@ package io.sierra.storage.index;
 
 import java.io.IOException;
 import java.util.BitSet;
-import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /** A run whose files are whole and in order, mapped for as long as a check needs them. */
 public final class CheckedRun {
     private final SegmentRange segments;
-    private final List<IndexFile> files;
+    private final Map<IndexKind, IndexFile> files;
     private final SegmentDigests digests;
 
     /** Segments that it stands for among the {@link Sources}. */
     private final BitSet used = new BitSet();
 
-    CheckedRun(SegmentRange segments, List<IndexFile> files) throws IOException {
+    CheckedRun(SegmentRange segments, Map<IndexKind, IndexFile> files) throws IOException {
         this.segments = segments;
         this.files = files;
-        this.digests = SegmentDigests.of(segments, files);
+        this.digests = SegmentDigests.of(segments, files.values());
     }
 
     public SegmentRange segments() {
@@ -38,7 +39,7 @@ public final class CheckedRun {
     }
 
     IndexFile file(IndexKind kind) {
-        return files.get(kind.ordinal());
+        return Objects.requireNonNull(files.get(kind));
     }
 
     /** The event entries of the segments that are used. */

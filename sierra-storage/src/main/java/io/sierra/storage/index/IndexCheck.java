@@ -10,6 +10,7 @@ import java.nio.ByteOrder;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -127,10 +128,10 @@ public final class IndexCheck {
         if (!problems.isEmpty()) return null;
         SegmentRange range = new SegmentRange(run.firstSegment(), run.lastSegment());
         try {
-            List<IndexFile> files = sources.map(device, range, IndexFileId.NO_PART);
+            Map<IndexKind, IndexFile> files = sources.map(device, range, IndexFileId.NO_PART);
             CheckedRun checked = new CheckedRun(range, files);
-            for (IndexFile file : files) {
-                IndexFileId id = file.header().id();
+            for (IndexFile file : files.values()) {
+ IndexFileId id = file.header().id();
                 compare(id, () -> comparing(_ -> {}).write(id, List.of(file), 0))
                         .ifPresent(problems::add);
             }
@@ -149,7 +150,10 @@ public final class IndexCheck {
     public Problem differenceOf(SegmentRange run, int segment) {
         String directory = IndexPaths.directory(bucketDirectory, run.first(), run.last());
         return new Problem(
-                directory, 0, "its entries are not those of the frames in segment " + segment, false);
+                directory,
+                0,
+                "its entries are not those of the frames in segment " + segment,
+                false);
     }
 
     private interface Writing {
@@ -189,7 +193,7 @@ public final class IndexCheck {
     }
 
     private Optional<Problem> headerProblem(IndexFileId id) throws IOException {
-        
+
         try (DeviceFile file = device.openForReading(id.path())) {
             ByteBuffer header = ByteBuffer.allocate(IndexFileHeader.LENGTH);
             file.read(header, 0);
@@ -212,7 +216,8 @@ public final class IndexCheck {
         return verifyChecksums(range, IndexFileId.NO_PART, bytesRead);
     }
 
-    private List<Problem> verifyChecksums(SegmentRange range, int part, LongConsumer bytesRead) throws IOException {
+    private List<Problem> verifyChecksums(SegmentRange range, int part, LongConsumer bytesRead)
+            throws IOException {
         List<Problem> problems = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {
             IndexFileId id = idOf(kind, range, part);
@@ -263,13 +268,21 @@ public final class IndexCheck {
 
     /** Shows what a table has of a segment; false if its files are not whole. */
     private boolean show(
-            SegmentRange range, int part, int segment, NumberVisitor sequences, NumberVisitor versions)
+            SegmentRange range,
+            int part,
+            int segment,
+            NumberVisitor sequences,
+            NumberVisitor versions)
             throws IOException {
         if (!verifyChecksums(range, part, _ -> {}).isEmpty()) return false;
         try (Sources sources = new Sources(this)) {
-            List<IndexFile> files = sources.map(device, range, part);
-            new SeriesIndexFile(files.get(IndexKind.PARTITION.ordinal())).forEach(segment, sequences);
-            new SeriesIndexFile(files.get(IndexKind.STREAM.ordinal())).forEach(segment, versions);
+            for (var file : sources.map(device, range, part).entrySet()) {
+                switch (file.getKey()) {
+                    case EVENT -> {}
+                    case PARTITION -> new SeriesIndexFile(file.getValue()).forEach(segment, sequences);
+                    case STREAM -> new SeriesIndexFile(file.getValue()).forEach(segment, versions);
+                }
+            }
         }
         return true;
     }

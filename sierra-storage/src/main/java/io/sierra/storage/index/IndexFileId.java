@@ -30,7 +30,7 @@ record IndexFileId(
     String path() {
         return IndexPaths.directory(bucketDirectory, firstSegment, lastSegment)
                 + (part == NO_PART ? "/" : "/" + IndexPaths.partName(part) + ".")
- + kind.fileName();
+                + kind.fileName();
     }
 
     /** Name while it is written. */
@@ -45,7 +45,9 @@ record IndexFileId(
     /** Seed of every checksum, so that a block of another file does not verify. */
     long seed() {
         long segments = (long) firstSegment << Integer.SIZE | lastSegment;
-        return IndexHash.mix(bucketHash() + kind.magic()) ^ IndexHash.mix(segments) ^ IndexHash.mix(part - NO_PART);
+        return IndexHash.mix(bucketHash() + kind.magic())
+                ^ IndexHash.mix(segments)
+                ^ IndexHash.mix(part - NO_PART);
     }
 
     /**

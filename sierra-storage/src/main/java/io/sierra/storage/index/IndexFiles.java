@@ -2,6 +2,7 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -24,8 +25,8 @@ public final class IndexFiles {
     }
 
     /**
-     * Whether a segment has an index file, good or bad, or is in a run. It gets one after its successor has a
-     * durable beginning, and not before.
+     * Whether a segment has an index file, good or bad, or is in a run. It gets one after its
+     * successor has a durable beginning, and not before.
      */
     public static boolean exist(Device device, String bucketDirectory, int segment)
             throws IOException {
@@ -52,6 +53,14 @@ public final class IndexFiles {
             throws IOException {
         device.delete(new IndexFileId(bucketDirectory, IndexKind.EVENT, segment, segment).path());
         device.syncDirectory(IndexPaths.directory(bucketDirectory, segment, segment));
+    }
+
+    /** Deletes the files of all parts, so that the next start reads their frames. */
+    public static void deleteParts(Device device, String bucketDirectory) throws IOException {
+        for (String name : device.list(bucketDirectory + "/segments")) {
+            int segment = SegmentId.numberOf(name);
+            if (segment >= 0) new Bookmarks(device, bucketDirectory, segment).deleteParts();
+        }
     }
 
     /** Deletes runs. Their segments need indexes of their own then, which a start merges again. */

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * second rebuilds missing or bad ones, which takes as long as reading those segments.
  *
  * <p>Nothing can be looked up before both are done: a segment whose index is missing may have lost
- * entries, and only reading it tells.  For one thread at a time.
+ * entries, and only reading it tells. For one thread at a time.
  */
 public final class IndexRecovery implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(IndexRecovery.class);
@@ -27,14 +27,16 @@ public final class IndexRecovery implements AutoCloseable {
     private final TableRecovery tables;
     private final SegmentEvents frames;
     private final int openSegment;
+
     /** Tables of the open segment that this start has written, and that have no bookmark yet. */
     private final List<SealedTable> unmarked = new ArrayList<>();
 
     private boolean canCut = true;
     private boolean finished;
 
-    private IndexRecovery(BucketIndex index, TableRecovery tables, SegmentEvents frames, int openSegment) {
- this.openSegment = openSegment;
+    private IndexRecovery(
+            BucketIndex index, TableRecovery tables, SegmentEvents frames, int openSegment) {
+        this.openSegment = openSegment;
         this.index = index;
         this.tables = tables;
         this.frames = frames;

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * State of a bucket's indexes.
  *
- * @param pendingSeals sealed segments, or parts, whose index is still in memory only; while there are many,
- *     segments should not be rolled over
+ * @param pendingSeals sealed segments, or parts, whose index is still in memory only; while there
+ *     are many, segments should not be rolled over
  * @param openIndexes indexes in memory, pending ones included
  * @param openMemoryBytes their approximate size
  * @param segmentTables sealed segments that no run covers
@@ -28,7 +28,23 @@ public record IndexStatus(
         int parts,
         boolean areMergesLate) {
     /** Indexes without parts, whose merges keep up. */
-    public IndexStatus(int pendingSeals, int openIndexes, long openMemoryBytes, int segmentTables, int runs, long rebuilds, @Nullable String lastError) {
-        this(pendingSeals, openIndexes, openMemoryBytes, segmentTables, runs, rebuilds, lastError, /* parts= */ 0, /* areMergesLate= */ false);
+    public IndexStatus(
+            int pendingSeals,
+            int openIndexes,
+            long openMemoryBytes,
+            int segmentTables,
+            int runs,
+            long rebuilds,
+            @Nullable String lastError) {
+        this(
+                pendingSeals,
+                openIndexes,
+                openMemoryBytes,
+                segmentTables,
+                runs,
+                rebuilds,
+                lastError,
+                /* parts= */ 0,
+                /* areMergesLate= */ false);
     }
 }

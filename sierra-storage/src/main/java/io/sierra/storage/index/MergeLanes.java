@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MergeLanes implements AutoCloseable {
     /** Merges of a lane that may be due without being late. */
- private static final int MAX_WAITING = 2;
+    private static final int MAX_WAITING = 2;
 
     /** Ended segments whose parts may wait without being late. */
     private static final int MAX_UNJOINED = 1;
@@ -63,9 +63,12 @@ public final class MergeLanes implements AutoCloseable {
         this.ofBucket = ofBucket;
         plan = new MergePlan(options.fanOut(), options.maxRunSegments());
         joining = new BackgroundTask("joining of " + name, options.merging(), options, this::join);
-        mergingShort = new BackgroundTask("merging of " + name, options.merging(), options, this::mergeShort);
+        mergingShort =
+                new BackgroundTask(
+                        "merging of " + name, options.merging(), options, this::mergeShort);
         mergingLong =
-                new BackgroundTask("long merging of " + name, options.mergingLong(), options, this::mergeLong);
+                new BackgroundTask(
+                        "long merging of " + name, options.mergingLong(), options, this::mergeLong);
     }
 
     /** The first lanes of a bucket; they merge nothing before they are asked to. */
@@ -78,7 +81,8 @@ public final class MergeLanes implements AutoCloseable {
         return of(name, others, options, ofBucket);
     }
 
-    private static MergeLanes of(String name, Merged files, IndexOptions options, List<MergeLanes> ofBucket) {
+    private static MergeLanes of(
+            String name, Merged files, IndexOptions options, List<MergeLanes> ofBucket) {
         MergeLanes lanes = new MergeLanes(name, files, options, ofBucket);
         ofBucket.add(lanes);
         return lanes;
@@ -99,17 +103,16 @@ public final class MergeLanes implements AutoCloseable {
 
     /** Whether more files of short merges wait than look-ups should have to ask. */
     boolean isShortLate() {
-        return ofBucket.stream().anyMatch(lanes -> lanes.files.unjoined() > MAX_UNJOINED
-                        || plan.hasMoreShort(lanes.files.ranges(), MAX_WAITING));
+        return ofBucket.stream()
+                .anyMatch(lanes ->
+                        lanes.files.unjoined() > MAX_UNJOINED
+                                || plan.hasMoreShort(lanes.files.ranges(), MAX_WAITING));
     }
 
     private boolean isLongLate() {
-        return ofBucket.stream().anyMatch(lanes -> plan.hasMoreLong(lanes.files.ranges(), MAX_WAITING));
+        return ofBucket.stream()
+                .anyMatch(lanes -> plan.hasMoreLong(lanes.files.ranges(), MAX_WAITING));
     }
-
-    
-
-    
 
     /** Last failure, null once the work has succeeded. */
     @Nullable String lastError() {
@@ -200,7 +203,9 @@ public final class MergeLanes implements AutoCloseable {
                 else stretches.getLast().add(range);
             }
             Optional<SegmentRange> due =
-                    stretches.stream().flatMap(free -> choice.among(plan, free).stream()).findFirst();
+                    stretches.stream()
+                            .flatMap(free -> choice.among(plan, free).stream())
+                            .findFirst();
             due.ifPresent(claimed::add);
             return due;
         }

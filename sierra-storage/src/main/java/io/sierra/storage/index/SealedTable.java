@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The three index files of a {@link Part}, a segment or a run, leased as long as a {@link Snapshot} has them.
+ * The three index files of a {@link Part}, a segment or a run, leased as long as a {@link Snapshot}
+ * has them.
  *
  * <p>Each snapshot holds one reference. The release of the last one ends the leases.
  */
@@ -21,7 +22,8 @@ final class SealedTable {
     private final SeriesIndexFile streams;
     private final AtomicInteger references = new AtomicInteger();
 
-    private SealedTable(MappingCache mappings, String bucketDirectory, SegmentRange segments, Part part)
+    private SealedTable(
+            MappingCache mappings, String bucketDirectory, SegmentRange segments, Part part)
             throws IOException {
         this.segments = segments;
         this.part = part;
@@ -47,7 +49,8 @@ final class SealedTable {
         return open(mappings, bucketDirectory, segments, Part.WHOLE);
     }
 
-    static SealedTable open(MappingCache mappings, String bucketDirectory, SegmentRange segments, Part part)
+    static SealedTable open(
+            MappingCache mappings, String bucketDirectory, SegmentRange segments, Part part)
             throws IOException {
         return new SealedTable(mappings, bucketDirectory, segments, part);
     }
@@ -141,7 +144,13 @@ final class SealedTable {
 
     private IndexFile lease(MappingCache mappings, String bucketDirectory, IndexKind kind)
             throws IOException {
-        IndexFileId id = new IndexFileId(bucketDirectory, kind, segments.first(), segments.last(), part.fileNumber());
+        IndexFileId id =
+                new IndexFileId(
+                        bucketDirectory,
+                        kind,
+                        segments.first(),
+                        segments.last(),
+                        part.fileNumber());
         Lease lease = id.lease(mappings);
         leases.add(lease);
         return IndexFile.open(id, lease.segment(), new VerifiedBlocks(lease.segment().byteSize()));

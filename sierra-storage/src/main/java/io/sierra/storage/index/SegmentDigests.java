@@ -1,7 +1,7 @@
 package io.sierra.storage.index;
 
 import java.io.IOException;
-import java.util.List;
+import java.util.Collection;
 
 /**
  * One number for all entries that an index has of a segment, whatever their order. A run is
@@ -32,7 +32,7 @@ public final class SegmentDigests {
      *
      * @throws CorruptIndexException if entries are out of order, or of other segments
      */
-    static SegmentDigests of(SegmentRange run, List<IndexFile> files) throws IOException {
+    static SegmentDigests of(SegmentRange run, Collection<IndexFile> files) throws IOException {
         SegmentDigests all = new SegmentDigests(run);
         for (IndexFile file : files) {
             boolean isSound =

@@ -26,6 +26,11 @@ public interface SegmentEvents {
         throw new IOException("segment " + segmentNumber + " cannot be read in parts");
     }
 
+    /** Number of sequences in all partitions when a segment began; 0 if it is unknown. */
+    default long eventsBefore(int segmentNumber) {
+        return 0;
+    }
+
     /** Whether the frames are there that it takes to read on at a bookmark. */
     default boolean canGoOnAt(int segmentNumber, Bookmark bookmark) throws IOException {
         return true;

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
@@ -33,7 +35,7 @@ public final class Sources implements AutoCloseable {
 
     /** Adds the files of a segment on a device; they stay open until {@link #close}. */
     public void add(Device device, int segment) throws IOException {
-        files.addAll(map(device, new SegmentRange(segment, segment), IndexFileId.NO_PART));
+        files.addAll(map(device, new SegmentRange(segment, segment), IndexFileId.NO_PART).values());
     }
 
     /** Adds a run, of which only the segments count that it is told to {@link CheckedRun#use}. */
@@ -41,17 +43,17 @@ public final class Sources implements AutoCloseable {
         runs.add(run);
     }
 
-    /** Maps the files of a table until {@link #close}, in the order of their kinds. */
-    List<IndexFile> map(Device device, SegmentRange range, int part) throws IOException {
-        List<IndexFile> mapped = new ArrayList<>();
+    /** Maps the files of a table until {@link #close}. */
+ Map<IndexKind, IndexFile> map(Device device, SegmentRange range, int part) throws IOException {
+        Map<IndexKind, IndexFile> mapped = new EnumMap<>(IndexKind.class);
         for (IndexKind kind : IndexKind.values()) {
             IndexFileId id = check.idOf(kind, range, part);
             try (DeviceFile file = device.openForReading(id.path())) {
                 MemorySegment bytes = file.map(0, file.size(), arena);
-                mapped.add(IndexFile.open(id, bytes, new VerifiedBlocks(bytes.byteSize())));
- }
- }
- return mapped;
+                mapped.put(kind, IndexFile.open(id, bytes, new VerifiedBlocks(bytes.byteSize())));
+            }
+        }
+        return mapped;
     }
 
     /** Versions of a stream in one segment, without a gap. */
@@ -155,16 +157,16 @@ public final class Sources implements AutoCloseable {
         List<EventCursor> cursors = new ArrayList<>();
         open.forEach(index -> cursors.add(index.events().cursor(index.segmentNumber())));
         filesOf(IndexKind.EVENT).forEach(file -> cursors.add(new EventIndexFile(file).cursor()));
- runs.forEach(run -> cursors.add(run.events()));
- return cursors;
+        runs.forEach(run -> cursors.add(run.events()));
+        return cursors;
     }
 
     List<SeriesCursor> series(IndexKind kind) {
         List<SeriesCursor> cursors = new ArrayList<>();
         open.forEach(index -> cursors.add(index.series(kind).cursor(index.segmentNumber())));
         filesOf(kind).forEach(file -> cursors.add(new SeriesIndexFile(file).cursor()));
- runs.forEach(run -> cursors.add(run.series(kind)));
- return cursors;
+        runs.forEach(run -> cursors.add(run.series(kind)));
+        return cursors;
     }
 
     private long bytesOf(IndexKind kind) {

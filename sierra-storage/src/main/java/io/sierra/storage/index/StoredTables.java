@@ -20,7 +20,8 @@ final class StoredTables {
             throws IOException {
         List<SegmentRange> tried = List.of();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            List<SegmentRange> places = new ArrayList<>(IndexPaths.listRuns(device, bucketDirectory));
+            List<SegmentRange> places =
+                    new ArrayList<>(IndexPaths.listRuns(device, bucketDirectory));
             places.removeIf(run -> !run.contains(segment));
             places.add(new SegmentRange(segment, segment));
             if (places.equals(tried)) break;

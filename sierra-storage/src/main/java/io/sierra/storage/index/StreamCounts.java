@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Counts the events of each stream of a bucket, from its index files, without opening the bucket. A server may have it open.
+ * Counts the events of each stream of a bucket, from its index files, without opening the bucket. A
+ * server may have it open.
  *
  * <p>Streams come sorted by their keys, from all files at once, so memory does not grow with their
  * number.
@@ -70,7 +71,10 @@ public final class StreamCounts implements AutoCloseable {
         List<SeriesCursor> cursors = new ArrayList<>();
         for (SealedTable table : tables) {
             // A server may have merged the segment that was the open one a moment ago.
-            cursors.add(new ChosenSeries(table.series(IndexKind.STREAM).cursor(), segment -> segment < sealedSegments));
+            cursors.add(
+                    new ChosenSeries(
+                            table.series(IndexKind.STREAM).cursor(),
+                            segment -> segment < sealedSegments));
         }
         cursors.add(open.streams().cursor(sealedSegments));
         MergedSeries all = new MergedSeries(cursors);

@@ -13,13 +13,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Chooses the tables to start with, whatever an earlier process left: the largest runs that are
- * whole, the indexes of segments that none of these covers, and else those of their parts. docs/storage.md, section 4, has the
- * rules.
+ * whole, the indexes of segments that none of these covers, and else those of their parts.
+ * docs/storage.md, section 4, has the rules.
  */
 final class TableRecovery {
     private static final Logger log = LoggerFactory.getLogger(TableRecovery.class);
+
     /** Sealed segments whose indexes may be in memory at the start. */
     private static final int MAX_WAITING = 8;
+
+    /** Events that a start may take into memory at once. */
+    private static final int MAX_IN_MEMORY = 400_000;
 
     private final TableStore store;
     private final int sealedSegments;
@@ -30,6 +34,9 @@ final class TableRecovery {
 
     /** The rest of the open segment after the parts that have tables. */
     private Part openPart = Part.WHOLE;
+
+    /** Runs that prove the loss of the last segment, until other indexes do. */
+    private final List<SegmentRange> ofLostSegments = new ArrayList<>();
 
     /** A segment, or a part of it, that has no table. */
     record Unindexed(int segment, Part part) {}
@@ -52,7 +59,8 @@ final class TableRecovery {
         try {
             recovery.openRuns();
             recovery.openSegments();
-            recovery.openPart = Objects.requireNonNullElse(recovery.openParts(sealedSegments), Part.WHOLE);
+            recovery.openPart =
+                    Objects.requireNonNullElse(recovery.openParts(sealedSegments), Part.WHOLE);
             return recovery;
         } catch (IOException | RuntimeException | Error e) {
             recovery.discard();
@@ -113,7 +121,8 @@ final class TableRecovery {
     boolean rebuildNext(LongConsumer readBytes) throws IOException {
         Unindexed next = missing.peek();
         if (next == null) {
-            return false;
+ for (SegmentRange run : ofLostSegments) store.deleteRun(run);
+ return false;
         }
         ReadCount read = new ReadCount(readBytes);
         boolean isMade = false;
@@ -121,10 +130,10 @@ final class TableRecovery {
             tables.add(rebuild(next, read));
             isMade = true;
         } catch (IOException e) {
-            if (store.isCancelled() || !canWait(next.segment())) {
- throw e;
- }
- letWait(next, e);
+            if (store.isCancelled() || !canWait(next)) {
+                throw e;
+            }
+            letWait(next, e);
         } finally {
             if (!isMade) {
                 read.takeBack();
@@ -159,7 +168,9 @@ final class TableRecovery {
 
     private void openRuns() throws IOException {
         for (SegmentRange run : store.listRuns()) {
-            if (run.last() >= sealedSegments || isCovered(run)) {
+            if (run.last() >= sealedSegments) {
+                ofLostSegments.add(run);
+            } else if (isCovered(run)) {
                 store.deleteRun(run);
             } else {
                 openRun(run);
@@ -190,7 +201,7 @@ final class TableRecovery {
                     openSegment(segment);
                 } catch (IOException e) {
                     Unindexed whole = new Unindexed(segment, Part.WHOLE);
-                    if (canWait(segment)) {
+                    if (canWait(whole)) {
                         letWait(whole, e);
                     } else {
                         noteMissing(e);
@@ -203,26 +214,36 @@ final class TableRecovery {
 
     private void openSegment(int segment) throws IOException {
         try {
-            tables.add(store.withoutParts(store.openSegment(segment)));
+            tables.add(store.openSegment(segment));
         } catch (CorruptIndexException e) {
             Part rest = openParts(segment);
             if (rest != null) {
                 noteMissing(e);
                 missing.add(new Unindexed(segment, rest));
             }
+            return;
+        }
+        try {
+            store.deleteParts(segment);
+        } catch (IOException e) {
+            log.info("files of the parts of segment {} stay: {}", segment, e.toString());
         }
     }
 
     /** Opens the tables of a segment's parts, and returns the rest of it; null if there is none. */
     private @Nullable Part openParts(int segment) throws IOException {
         List<SealedTable> parts = store.openParts(segment);
-        if (segment == sealedSegments && !parts.isEmpty() && parts.getLast().part().isLast()) {
-            parts.removeLast().discard(); // an older release has opened the segment again
-        }
-        tables.addAll(parts);
         if (parts.isEmpty()) return Part.WHOLE;
         Part last = parts.getLast().part();
-        return last.isLast() ? null : last.rest();
+        Part rest = last.isLast() ? null : last.rest();
+        if (rest != null
+                && segment < sealedSegments
+                && store.eventsBetween(segment, rest, segment + 1) > MAX_IN_MEMORY) {
+            parts.forEach(SealedTable::discard); // a whole segment is rebuilt with little memory
+            return Part.WHOLE;
+        }
+        tables.addAll(parts);
+        return rest;
     }
 
     /** Logs no warning: a crash before the files were written leaves a missing index. */
@@ -231,8 +252,10 @@ final class TableRecovery {
     }
 
     /** Whether the index is one of the newest few, which fit into memory if the disk is full. */
-    private boolean canWait(int segment) {
+    private boolean canWait(Unindexed first) {
+        int segment = first.segment();
         return sealedSegments - segment <= MAX_WAITING
+                && store.eventsBetween(segment, first.part(), sealedSegments) <= MAX_IN_MEMORY
                 && tables.stream()
                         .allMatch(table ->
                                 table.isOfOneSegment() || table.segments().last() < segment);

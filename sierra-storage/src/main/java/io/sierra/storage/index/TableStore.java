@@ -3,6 +3,7 @@ package io.sierra.storage.index;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.segment.Bookmark;
+import io.sierra.storage.segment.Checkpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -15,8 +16,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes, opens and deletes the index files of one bucket. Two threads never write the same files:
- * new tables belong to the sealing thread, merged ones to whom {@link MergeLanes} has given
- * their segments, and {@link IndexReplacer} has a lock.
+ * new tables belong to the sealing thread, merged ones to whom {@link MergeLanes} has given their
+ * segments, and {@link IndexReplacer} has a lock.
+ *
+ * <pre>
+ * table      order on disk
+ * part       old bookmarks from its number on go; its files; its bookmark
+ * segment    its files; those of its parts go; then it is used
+ * run        its files, read back; then it is used; the tables in it go
+ * </pre>
  */
 final class TableStore {
     /** Multiple of its inputs for which the disk must have room before a merge that can wait. */
@@ -124,6 +132,13 @@ final class TableStore {
         return WatchedReplay.run(frames, segment, part, sink, readBytes, cancelled);
     }
 
+    /** Number of events from the beginning of a part up to a later segment, as far as is known. */
+    long eventsBetween(int segment, Part part, int laterSegment) {
+        Bookmark from = part.from();
+        long before = from == null ? frames.eventsBefore(segment) : Checkpoint.events(from.positions());
+        return frames.eventsBefore(laterSegment) - before;
+    }
+
     /** Whether nothing is to be written any more. */
     boolean isCancelled() {
         return cancelled.getAsBoolean();
@@ -137,7 +152,7 @@ final class TableStore {
         } else {
             OpenIndex index = new OpenIndex(segment, part);
             long end = replay(segment, part, index, readBytes);
- table = write(index, part, end, () -> WritePace.PROMPT);
+            table = write(index, part, end, () -> WritePace.PROMPT);
         }
         rebuilds.incrementAndGet();
         return table;
@@ -227,7 +242,7 @@ final class TableStore {
     }
 
     /** Returns a segment's new table when the files of its parts are gone, or discards it. */
-    SealedTable withoutParts(SealedTable table) throws IOException {
+    private SealedTable withoutParts(SealedTable table) throws IOException {
         try {
             deleteParts(table.segments().first());
             return table;
@@ -257,7 +272,11 @@ final class TableStore {
     SealedTable join(List<SealedTable> parts, Supplier<WritePace> pace) throws IOException {
         SealedTable last = parts.getLast();
         frames.noteDamage();
-        write(new IndexWriting(device, cancelled, pace), last.segments(), parts, last.dataLengthBytes());
+        write(
+                new IndexWriting(device, cancelled, pace),
+                last.segments(),
+                parts,
+                last.dataLengthBytes());
         return openNew(last.segments(), Part.WHOLE);
     }
 
@@ -278,13 +297,20 @@ final class TableStore {
         device.createDirectories(directory(range));
         write(new IndexWriting(device, isEnded, pace), range, inputs, 0);
         if (!segmentsWithFiles(range).isEmpty()) {
-            write(new IndexWriting(new ComparingDevice(device, _ -> {}), isEnded), range, inputs, 0);
+            write(
+                    new IndexWriting(new ComparingDevice(device, _ -> {}), isEnded),
+                    range,
+                    inputs,
+                    0);
         }
         return openNew(range, Part.WHOLE);
     }
 
     private void write(
-            IndexWriting writing, SegmentRange range, List<SealedTable> inputs, long dataLengthBytes)
+            IndexWriting writing,
+            SegmentRange range,
+            List<SealedTable> inputs,
+            long dataLengthBytes)
             throws IOException {
         for (IndexKind kind : IndexKind.values()) {
             List<IndexFile> files = inputs.stream().map(table -> table.file(kind)).toList();
@@ -307,7 +333,10 @@ final class TableStore {
             device.delete(directory);
         }
         device.syncDirectory(IndexPaths.runs(bucketDirectory));
-        forgetMappings(range, IndexFileId.NO_PART); // as long as a file is mapped, the disk does not get its room back
+        forgetMappings(
+                range,
+                IndexFileId.NO_PART); // as long as a file is mapped, the disk does not get its room
+        // back
     }
 
     /** Deletes the index files of segments that a run covers. */
@@ -339,7 +368,8 @@ final class TableStore {
     void deleteParts(int segment) throws IOException {
         String directory = directory(rangeOf(segment));
         for (String name : device.list(directory)) {
-            if (name.startsWith(IndexPaths.PART_PREFIX)) mappings.invalidate(directory + "/" + name);
+            if (name.startsWith(IndexPaths.PART_PREFIX))
+                mappings.invalidate(directory + "/" + name);
         }
         bookmarks(segment).deleteParts();
     }
@@ -376,6 +406,4 @@ final class TableStore {
     private static SegmentRange rangeOf(int segment) {
         return new SegmentRange(segment, segment);
     }
-
-    
 }

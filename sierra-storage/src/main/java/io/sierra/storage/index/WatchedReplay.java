@@ -34,8 +34,8 @@ final class WatchedReplay {
     static long run(
             SegmentEvents frames,
             int segment,
- Part part,
- EventSink sink,
+            Part part,
+            EventSink sink,
             LongConsumer readBytes,
             BooleanSupplier cancelled)
             throws IOException {

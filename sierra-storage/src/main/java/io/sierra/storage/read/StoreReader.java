@@ -315,14 +315,18 @@ public final class StoreReader implements EventReader {
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
         if (prefix.length > 0 && by != EventGrouping.NONE) {
- return EventReader.super.countEvents(prefix, by, watermarks);
+            return EventReader.super.countEvents(prefix, by, watermarks);
         }
         IntPredicate wanted = id -> watermarks[id] > 0;
- EventTally tally = new EventTally();
- for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
+        EventTally tally = new EventTally();
+        for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (isWanted(bucketId, watermarks)) {
                 StreamLister lister = buckets.of(/* partitionId= */ bucketId).lister();
-                tally.add(MappedPages.read(() -> prefix.length == 0 ? lister.count(by, wanted) : lister.count(prefix, wanted)));
+                tally.add(
+                        MappedPages.read(() ->
+                                prefix.length == 0
+                                        ? lister.count(by, wanted)
+                                        : lister.count(prefix, wanted)));
             }
         }
         requireUndamaged(watermarks);

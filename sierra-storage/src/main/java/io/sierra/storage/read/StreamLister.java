@@ -22,7 +22,8 @@ public interface StreamLister {
                 }
 
                 @Override
-                public EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException {
+                public EventCounts count(byte[] prefix, IntPredicate partitions)
+                        throws IOException {
                     return count(EventGrouping.NONE, partitions);
                 }
             };

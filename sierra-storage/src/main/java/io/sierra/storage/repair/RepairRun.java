@@ -8,7 +8,6 @@ import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.index.Bookmarks;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.io.AtomicFile;
@@ -149,10 +148,20 @@ public final class RepairRun {
             replace(segment);
         }
         deleteIndexes(indexes, /* ofAcceptedLosses= */ true);
+        deleteParts();
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             dropNotes(bucketId);
         }
         makeIndexes(indexes);
+    }
+
+    /** Deletes tables that no check compares: they may lack events that can be read again. */
+    private void deleteParts() throws IOException {
+        Set<Integer> buckets = new TreeSet<>(plan.backInService().keySet());
+        plan.segments().forEach(segment -> buckets.add(segment.id().bucketId()));
+        for (int bucketId : buckets) {
+            IndexFiles.deleteParts(device, SegmentId.bucketDirectory(bucketId));
+        }
     }
 
     /** Bytes of the segments that are replaced, once written and once kept. */
@@ -223,8 +232,7 @@ public final class RepairRun {
         for (BadIndex index : plan.badIndexes()) {
             NavigableSet<Integer> ofBucket =
                     segments.computeIfAbsent(index.bucketId(), _ -> new TreeSet<>());
-            IntStream.rangeClosed(index.firstSegment(), index.lastSegment())
-                    .forEach(ofBucket::add);
+            IntStream.rangeClosed(index.firstSegment(), index.lastSegment()).forEach(ofBucket::add);
         }
         addThoseOfAcceptedLosses(segments);
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket : segments.entrySet()) {
@@ -255,7 +263,8 @@ public final class RepairRun {
     private void addRestOfRuns(int bucketId, NavigableSet<Integer> segments) throws IOException {
         for (int number : List.copyOf(segments)) {
             runOf(bucketId, number)
-                    .ifPresent(run -> IntStream.rangeClosed(run.first(), run.last()).forEach(segments::add));
+                    .ifPresent(run ->
+                            IntStream.rangeClosed(run.first(), run.last()).forEach(segments::add));
         }
         segments.tailSet(store.segments(bucketId).size() - 1).clear(); // the last one has no index
     }
@@ -269,7 +278,9 @@ public final class RepairRun {
         int last = segments.isEmpty() ? -1 : segments.last();
         for (SegmentFile segment : store.segments(bucketId)) {
             int number = segment.id().segmentNumber();
-            if (number < last && segment.indexFiles().size() < INDEX_FILES && runOf(bucketId, number).isEmpty()) {
+            if (number < last
+                    && segment.indexFiles().size() < INDEX_FILES
+                    && runOf(bucketId, number).isEmpty()) {
                 segments.add(number);
             }
         }
@@ -282,11 +293,12 @@ public final class RepairRun {
             int bucketId = bucket.getKey();
             // A run tells which versions are lost, until the segment itself does.
             Predicate<SegmentRange> isDue =
-                    run -> !bucket.getValue().subSet(run.first(), run.last() + 1).isEmpty()
-                            && (ofAcceptedLosses || !hasAcceptedLoss(bucketId, run));
+                    run ->
+                            !bucket.getValue().subSet(run.first(), run.last() + 1).isEmpty()
+                                    && (ofAcceptedLosses || !hasAcceptedLoss(bucketId, run));
             try (Reindex reindex = newReindex(bucketId)) {
- reindex.deleteRuns(isDue);
- }
+                reindex.deleteRuns(isDue);
+            }
             for (int number : bucket.getValue()) {
                 SegmentId id = store.segment(bucket.getKey(), number);
                 if (hasAcceptedLoss(id) == ofAcceptedLosses) {
@@ -336,10 +348,7 @@ public final class RepairRun {
         device.rename(repaired, segment.id().dataFile());
         device.syncDirectory(directory);
         device.syncDirectory(side + "/" + directory);
-        if (segment.hasAcceptedLoss()) { // of the open segment, too
-            String bucketDirectory = SegmentId.bucketDirectory(segment.id().bucketId());
-            new Bookmarks(device, bucketDirectory, segment.id().segmentNumber()).deleteParts();
-        }
+        
     }
 
     private void noteUnfinished(int bucketId) throws IOException {

@@ -42,6 +42,11 @@ public final class Checkpoint {
         }
     }
 
+    /** Number of sequences before these positions. */
+    public static long events(Collection<Position> positions) {
+        return positions.stream().mapToLong(Position::nextSequence).sum();
+    }
+
     static int lengthBytes(int positions) {
         return Integer.BYTES + positions * POSITION_LENGTH;
     }

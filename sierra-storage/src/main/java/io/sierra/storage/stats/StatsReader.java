@@ -219,7 +219,8 @@ public final class StatsReader {
     }
 
     private long streamIndexBytes(int bucketId, List<SegmentFile> segments) throws IOException {
-        Stream<String> ofSegments = segments.stream().flatMap(segment -> segment.indexFiles().stream());
+        Stream<String> ofSegments =
+                segments.stream().flatMap(segment -> segment.indexFiles().stream());
         return store.lengthOf(
                 Stream.concat(ofSegments, store.runFiles(bucketId).stream())
                         .filter(path -> path.endsWith(STREAM_INDEX_SUFFIX))

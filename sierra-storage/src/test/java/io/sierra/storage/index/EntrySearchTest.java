@@ -54,23 +54,23 @@ class EntrySearchTest {
                 .writeEvents(
                         IndexFileHeader.of(ID, 0, count, 0),
                         new EventCursor() {
-                                    private int at = -1;
+                            private int at = -1;
 
-                                    @Override
-                                    public boolean next() {
-                                        return ++at < sorted.size();
-                                    }
+                            @Override
+                            public boolean next() {
+                                return ++at < sorted.size();
+                            }
 
-                                    @Override
-                                    public long hash() {
-                                        return sorted.get(at).hash;
-                                    }
+                            @Override
+                            public long hash() {
+                                return sorted.get(at).hash;
+                            }
 
-                                    @Override
-                                    public long location() {
-                                        return sorted.get(at).location;
-                                    }
-                                });
+                            @Override
+                            public long location() {
+                                return sorted.get(at).location;
+                            }
+                        });
         try (Arena arena = Arena.ofConfined();
                 var opened = device.openForReading(ID.path())) {
             var bytes = opened.map(0, opened.size(), arena);

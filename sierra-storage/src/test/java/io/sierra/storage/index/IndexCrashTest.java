@@ -67,7 +67,6 @@ class IndexCrashTest {
                 world.addSegments(4, 12);
             }
             memory.delete(IndexWorld.BUCKET + "/runs/0000000000-0000000003/stream.sidx");
-            
 
             FaultyDevice device = new FaultyDevice(memory);
             device.faults().crashAfter(operations);
@@ -95,7 +94,8 @@ class IndexCrashTest {
     }
 
     /** Requires all answers, and in the end the usual files. */
-    private static void checkAfter(MemoryDevice device, IndexModel model, int leastRuns, int mostReplays)
+    private static void checkAfter(
+            MemoryDevice device, IndexModel model, int leastRuns, int mostReplays)
             throws IOException {
         int before = model.replays();
         try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {

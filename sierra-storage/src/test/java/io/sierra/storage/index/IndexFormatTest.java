@@ -210,8 +210,7 @@ class IndexFormatTest {
         IndexWriting writing = new IndexWriting(device, () -> false);
         writing.writeEvents(IndexFileHeader.of(events, 100, 1, 0), index.events().cursor(1));
         index.accept(new Event(0, 1, 5, 6, 8, true, 3, 4, 72));
-        writing.writeSeries(
-                IndexFileHeader.of(streams, 100, 1, 1), index.streams().cursor(1));
+        writing.writeSeries(IndexFileHeader.of(streams, 100, 1, 1), index.streams().cursor(1));
     }
 
     private byte[] file(String name) throws IOException {

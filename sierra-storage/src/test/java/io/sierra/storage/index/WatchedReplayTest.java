@@ -50,7 +50,13 @@ final class WatchedReplayTest {
     @Test
     void run_cancelled_endsBeforeTheNextEvent() {
         assertThatThrownBy(() ->
-                        WatchedReplay.run(frames, 7, Part.WHOLE, noting, read::add, () -> offsets.size() == 2))
+                        WatchedReplay.run(
+                                frames,
+                                7,
+                                Part.WHOLE,
+                                noting,
+                                read::add,
+                                () -> offsets.size() == 2))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("segment 7");
         assertThat(offsets).hasSize(2);
