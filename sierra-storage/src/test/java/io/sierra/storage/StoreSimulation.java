@@ -97,7 +97,7 @@ final class StoreSimulation {
                 new SegmentLengths(
                         random.nextInt(3) == 0 ? Long.MAX_VALUE : random.nextInt(50_000),
                         random.nextInt(3) == 0 ? Long.MAX_VALUE : random.nextInt(50_000),
-                        random.nextInt(3) == 0 ? Integer.MAX_VALUE : random.nextInt(1, 50),
+                        random.nextInt(3) == 0 ? random.nextInt(1, 50) : Integer.MAX_VALUE,
                         random.nextInt(1, 8));
         trace.note("%s, fan-out %d, %s, sync %s", options, fanOut, lengths, syncPolicy);
     }

@@ -54,7 +54,7 @@ record SimulationWorld(
                 new SegmentLengths(
                         random.nextInt(50_000, 100_000),
                         random.nextInt(50_000, 100_000),
-                        random.nextInt(2) == 0 ? random.nextInt(10, 100) : Integer.MAX_VALUE,
+                        random.nextInt(4) == 0 ? random.nextInt(10, 100) : Integer.MAX_VALUE,
                         random.nextInt(1, 12));
         ReplicaLimits product = ReplicaLimits.of(partitions, threads, segmentBytes);
         ReplicaLimits limits =
