@@ -29,9 +29,18 @@ final class JoinedSeries implements SeriesCursor {
 
     /** Number of entries that are left when those of this cursor are joined. */
     static long count(SeriesCursor parts) throws IOException {
-        JoinedSeries joined = new JoinedSeries(parts);
         long entries = 0;
-        while (joined.next()) entries++;
+        long keyHigh = 0;
+        long keyLow = 0;
+        long end = -1;
+        while (parts.next()) {
+            boolean follows =
+                    parts.keyHigh() == keyHigh && parts.keyLow() == keyLow && parts.firstNumber() == end;
+            if (!follows) entries++;
+            keyHigh = parts.keyHigh();
+            keyLow = parts.keyLow();
+            end = parts.firstNumber() + parts.count();
+        }
         return entries;
     }
 
