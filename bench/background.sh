@@ -41,15 +41,16 @@ fill() { # events
     EAPPEND fill-__rand_int__ E PAYLOAD "$(printf '%01000d' 0)" >/dev/null 2>&1
 }
 
-# Of the size that segments have by default. The first one after a start may be shorter; the next one ends after 40,000
-# events.
+# Of the size that segments have by default. The first one after a start may be shorter; the next one has 256 MiB.
 default_segments() {
   serve "$work/default"
   append 5 warm-up >/dev/null
   local before
   before=$(segments)
   while [ "$(segments)" = "$before" ]; do fill 8000; done
-  fill $((40000 - 4000 - seconds_each / 2 * rate))
+  until [ "$(info bucket_0 | sed 's/.*open_segment_bytes=\([0-9]*\).*/\1/')" -gt $(((256 << 20) - seconds_each * rate * 600)) ]; do
+    fill 1000
+  done
   sleep 2
   before=$(segments)
   row "a segment of default size is sealed" "$(append "$seconds_each" sealing)" "$(($(segments) - before)) seals"

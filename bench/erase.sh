@@ -54,7 +54,7 @@ build_load
 refuse_used_port "$sierra_port"
 export SIERRA_BUCKET_COUNT=1 SIERRA_ERASE_DELAY_MS=1000
 serve "$work/store"
-for _ in $(seq "$segments"); do # a segment ends after 40,000 events
+for _ in $(seq "$segments"); do # 40,000 events each time, a twentieth of a full segment
   for round in $(seq "$rounds"); do
     redis-cli -p "$sierra_port" EAPPEND "person-$round" Moved "$marker" >/dev/null
   done

@@ -10,7 +10,9 @@ import io.sierra.storage.segment.FrameEncoder;
  * @param segmentSizeBytes size that a segment may grow to, {@value #MIN_SEGMENT_BYTES} to {@value
  *     #MAX_SEGMENT_BYTES}; fixed for the store's life
  * @param cacheBytes for the ends of streams that writers keep at hand
- * @param indexBytes heap that indexes of new events may take until they are written, all buckets together. With less of it, or more buckets, segments are shorter. Filters of the newest streams take an eighth as much again, 16 MiB at most
+ * @param indexBytes heap that indexes of new events may take until they are written, all buckets
+ *     together. With less of it, or more buckets, segments are shorter. Filters of the newest
+ *     streams take an eighth as much again, 16 MiB at most
  * @param maxMappings files of segments and indexes that may be mapped at a time
  * @param maxRebuildBytesAtOpen bytes of segments that opening the store may read to rebuild missing
  *     indexes, 0 or more. More than that is read in the background, and the buckets concerned are

@@ -26,8 +26,8 @@ import java.util.function.Predicate;
 public final class Reindex implements AutoCloseable {
     private final Map<Integer, PartitionLog> logs = new HashMap<>();
     private final Device device;
- private final int bucketId;
- private final MappingCache mappings;
+    private final int bucketId;
+    private final MappingCache mappings;
     private final DamageNotes notes;
     private final IndexFiles indexes;
 
@@ -61,8 +61,8 @@ public final class Reindex implements AutoCloseable {
                         new SealedSegments(files, bucketId, logs, notes));
 
         Catalogue.delete(device, bucketId);
- this.device = device;
- this.bucketId = bucketId;
+        this.device = device;
+        this.bucketId = bucketId;
     }
 
     /** Rebuilds the index of a sealed segment. */
@@ -78,8 +78,8 @@ public final class Reindex implements AutoCloseable {
     /** Deletes the runs and drops notes of damage that is gone, when all segments are rebuilt. */
     public void finish() throws IOException {
         deleteRuns(_ -> true);
- // Of the open segment: the next start reads all of it, and finds any damage there.
- IndexFiles.deleteParts(device, SegmentId.bucketDirectory(bucketId));
+        // Of the open segment: the next start reads all of it, and finds any damage there.
+        IndexFiles.deleteParts(device, SegmentId.bucketDirectory(bucketId));
         if (!notes.areLost()) { // lost ones may have been about the newest segment, too
             notes.keepOnly(damages().keySet());
             notes.save();

@@ -104,7 +104,7 @@ final class Row implements Comparable<Row> {
 
     /** The {@link RowKind#WEIGHT} of one event. */
     static long weightOf(long streamVersion) {
-        return 2 + (streamVersion == 0 ? 1 : 0);
+        return streamVersion == 0 ? 2 + 1 : 2;
     }
 
     /** Streams that begin in the row of a stream: 1 or 0. */

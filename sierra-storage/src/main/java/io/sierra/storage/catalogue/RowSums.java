@@ -37,7 +37,7 @@ final class RowSums {
         if (row.kind() != RowKind.STREAM) return;
         long[] total = totals.computeIfAbsent(row.partitionId(), _ -> new long[2]);
         total[0] += row.streams();
- total[1] += row.events();
+        total[1] += row.events();
     }
 
     /** Notes that the next row is the first of a block. */

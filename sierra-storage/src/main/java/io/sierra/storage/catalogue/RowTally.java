@@ -63,7 +63,7 @@ final class RowTally {
     /** Adds streams up to a row, exclusive, and their events. */
     void addStreams(RowCursor rows, Row end) throws IOException {
         for (Row row = rows.next(); row != null && row.compareTo(end) < 0; row = rows.next()) {
-            
+
             if (partitions.test(row.partitionId())) tally.add(row.streams(), row.events());
         }
     }

@@ -131,7 +131,7 @@ public final class IndexCheck {
             Map<IndexKind, IndexFile> files = sources.map(device, range, IndexFileId.NO_PART);
             CheckedRun checked = new CheckedRun(range, files);
             for (IndexFile file : files.values()) {
- IndexFileId id = file.header().id();
+                IndexFileId id = file.header().id();
                 compare(id, () -> comparing(_ -> {}).write(id, List.of(file), 0))
                         .ifPresent(problems::add);
             }
@@ -279,7 +279,8 @@ public final class IndexCheck {
             for (var file : sources.map(device, range, part).entrySet()) {
                 switch (file.getKey()) {
                     case EVENT -> {}
-                    case PARTITION -> new SeriesIndexFile(file.getValue()).forEach(segment, sequences);
+                    case PARTITION ->
+                            new SeriesIndexFile(file.getValue()).forEach(segment, sequences);
                     case STREAM -> new SeriesIndexFile(file.getValue()).forEach(segment, versions);
                 }
             }

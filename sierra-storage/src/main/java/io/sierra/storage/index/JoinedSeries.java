@@ -35,7 +35,9 @@ final class JoinedSeries implements SeriesCursor {
         long end = -1;
         while (parts.next()) {
             boolean follows =
-                    parts.keyHigh() == keyHigh && parts.keyLow() == keyLow && parts.firstNumber() == end;
+                    parts.keyHigh() == keyHigh
+                            && parts.keyLow() == keyLow
+                            && parts.firstNumber() == end;
             if (!follows) entries++;
             keyHigh = parts.keyHigh();
             keyLow = parts.keyLow();

@@ -44,7 +44,7 @@ public final class Sources implements AutoCloseable {
     }
 
     /** Maps the files of a table until {@link #close}. */
- Map<IndexKind, IndexFile> map(Device device, SegmentRange range, int part) throws IOException {
+    Map<IndexKind, IndexFile> map(Device device, SegmentRange range, int part) throws IOException {
         Map<IndexKind, IndexFile> mapped = new EnumMap<>(IndexKind.class);
         for (IndexKind kind : IndexKind.values()) {
             IndexFileId id = check.idOf(kind, range, part);

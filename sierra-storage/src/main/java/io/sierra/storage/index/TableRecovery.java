@@ -121,8 +121,8 @@ final class TableRecovery {
     boolean rebuildNext(LongConsumer readBytes) throws IOException {
         Unindexed next = missing.peek();
         if (next == null) {
- for (SegmentRange run : ofLostSegments) store.deleteRun(run);
- return false;
+            for (SegmentRange run : ofLostSegments) store.deleteRun(run);
+            return false;
         }
         ReadCount read = new ReadCount(readBytes);
         boolean isMade = false;

@@ -135,7 +135,8 @@ final class TableStore {
     /** Number of events from the beginning of a part up to a later segment, as far as is known. */
     long eventsBetween(int segment, Part part, int laterSegment) {
         Bookmark from = part.from();
-        long before = from == null ? frames.eventsBefore(segment) : Checkpoint.events(from.positions());
+        long before =
+                from == null ? frames.eventsBefore(segment) : Checkpoint.events(from.positions());
         return frames.eventsBefore(laterSegment) - before;
     }
 

@@ -348,7 +348,6 @@ public final class RepairRun {
         device.rename(repaired, segment.id().dataFile());
         device.syncDirectory(directory);
         device.syncDirectory(side + "/" + directory);
-        
     }
 
     private void noteUnfinished(int bucketId) throws IOException {
