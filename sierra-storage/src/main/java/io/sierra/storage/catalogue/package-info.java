@@ -4,9 +4,9 @@
  * that appends or reads events by their place waits for it.
  *
  * <p>A catalogue is a few files of sorted {@link io.sierra.storage.catalogue.Row}s, each of one or
- * more consecutive segments, or of a part of one. {@link io.sierra.storage.catalogue.SegmentRows} makes the rows of a
- * segment, {@link io.sierra.storage.catalogue.MergedRows} shows several files as one, {@link
- * io.sierra.storage.catalogue.RowFileWriter} writes a file and {@link
+ * more consecutive segments, or of a part of one. {@link io.sierra.storage.catalogue.SegmentRows}
+ * makes the rows of a segment, {@link io.sierra.storage.catalogue.MergedRows} shows several files
+ * as one, {@link io.sierra.storage.catalogue.RowFileWriter} writes a file and {@link
  * io.sierra.storage.catalogue.RowFile} reads it. docs/storage.md, section 3, has the format.
  */
 @NullMarked

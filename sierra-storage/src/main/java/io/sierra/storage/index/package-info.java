@@ -42,8 +42,9 @@
  *       read it.
  *   <li><b>A look-up</b>: {@link Lookups} asks the {@link SealedTable}s of a {@link Snapshot}, of
  *       which {@link RecentStreams} and {@link Candidates} select those that may have the key.
- *   <li><b>Merging</b>: {@link MergePlan} chooses, {@link MergeLanes} says when, {@link MergedEvents} and {@link MergedSeries}
- *       are several indexes as one, {@link WritePace} leaves the disk to the log.
+ *   <li><b>Merging</b>: {@link MergePlan} chooses, {@link MergeLanes} says when, {@link
+ *       MergedEvents} and {@link MergedSeries} are several indexes as one, {@link WritePace} leaves
+ *       the disk to the log.
  *   <li><b>A start</b>: {@link IndexRecovery}.
  *   <li><b>Threads</b>: {@link IndexMaintenance}, shared by all buckets.
  * </ul>
