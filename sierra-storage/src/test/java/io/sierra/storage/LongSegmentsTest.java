@@ -221,6 +221,19 @@ final class LongSegmentsTest {
     }
 
     @Test
+    void damageThatAStartHasMetBeforeABookmark_isNotForgottenByTheNextOne() throws IOException {
+        appendAndSettle(3 * PART_EVENTS + 5);
+        kill();
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 13"), 1);
+        start(faults -> faults.failAt(Faults.Operation.OPEN, "part-1.stream"));
+        assertThat(store.recoveryFindings(0)).anyMatch(finding -> finding.contains("damaged"));
+        kill();
+
+        start();
+        assertThat(store.recoveryFindings(0)).anyMatch(found -> found.contains("out of service"));
+    }
+
+    @Test
     void reindex_letsTheNextStartReadAllOfTheOpenSegment() throws IOException {
         appendAndSettle(3 * PART_EVENTS + 5);
         kill();

@@ -120,14 +120,19 @@ final class LastSegmentRecovery {
         try (FrameSearch search = FrameSearch.inQuietFile(segment, file)) {
             search.expectLossFrom(notes.unreadOffset(segment.segmentNumber()));
             String bucketDirectory = SegmentId.bucketDirectory(segment.bucketId());
-            search.expectFramesUpTo(
+            long provenEnd =
                     new Bookmarks(files.device(), bucketDirectory, segment.segmentNumber())
-                            .provenEnd());
+                            .provenEnd();
+            search.expectFramesUpTo(provenEnd);
+            boolean readsBeforeBookmark = index.part().startOffset() < provenEnd;
             checkHead(search, file);
             LogReplay replay = new LogReplay(fileName, logs);
             end = readFrames(search, replay);
             failUnproven(replay);
             noteUnread(search);
+            if (readsBeforeBookmark) {
+                keepDamage();
+            }
             if (!isEndNoted()) {
                 long start = Math.max(notedDurableEnd, SegmentHeader.LENGTH_BYTES);
                 long contentEnd = Math.min(search.contentEnd(), file.size());
@@ -144,6 +149,19 @@ final class LastSegmentRecovery {
         files.device().syncDirectory(segment.directory());
         indexes.onDurable();
         return end;
+    }
+
+    /** Notes damage that the next start may not come across: it may go on at a later bookmark. */
+    private void keepDamage() throws IOException {
+        for (PartitionLog log : logs.values()) {
+            String damage = log.damage();
+            if (damage != null) {
+                notes.add(log.partitionId(), damage);
+            }
+        }
+        if (!notes.saveIfPossible()) {
+            indexes.forgetLaterParts();
+        }
     }
 
     /**

@@ -89,6 +89,11 @@ public final class IndexRecovery implements AutoCloseable {
         }
     }
 
+    /** Deletes the bookmarks after the parts that have tables, so that no start goes on there. */
+    public void forgetLaterParts() throws IOException {
+        index.store().forgetPartsFrom(openSegment, tables.openPart());
+    }
+
     /** Notes that all frames of the open segment are durable, so that they may have bookmarks. */
     public void onDurable() {
         try {

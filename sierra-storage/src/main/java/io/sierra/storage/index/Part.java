@@ -36,7 +36,7 @@ public record Part(int number, @Nullable Bookmark from, @Nullable Bookmark to) {
     }
 
     /** Offset in the segment from which on its frames are read; 0 for the beginning. */
-    long startOffset() {
+    public long startOffset() {
         return from == null ? 0 : from.fileOffset();
     }
 
