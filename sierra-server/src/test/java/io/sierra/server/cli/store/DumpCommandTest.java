@@ -131,6 +131,7 @@ final class DumpCommandTest extends FilledStoreTest {
 
     @Test
     void streamWhoseIndexIsLost_isPrintedNonetheless() throws IOException {
+        unmerge();
         for (int segment = 0; segment < 5; segment++) {
             for (int bucket = 0; bucket < 2; bucket++) {
                 FilledStore.flip(filled.indexOf(bucket, segment).getFirst(), 20);

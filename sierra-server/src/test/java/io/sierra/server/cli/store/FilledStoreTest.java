@@ -1,5 +1,7 @@
 package io.sierra.server.cli.store;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.sierra.server.cli.CommandRun;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,6 +25,11 @@ abstract class FilledStoreTest {
     @BeforeEach
     void copy() throws IOException {
         filled = original.copyTo(home.resolve("data"));
+    }
+
+    /** Gives each sealed segment index files of its own, in place of the runs. */
+    final void unmerge() {
+        assertThat(runOnStore("reindex").exitCode()).isZero();
     }
 
     final CommandRun runOnStore(String command, String... options) {

@@ -23,6 +23,7 @@ final class ReindexCommandTest extends FilledStoreTest {
 
     @Test
     void deletedDamagedAndSwappedIndexes_areMadeAgain() throws IOException {
+        unmerge();
         Files.delete(filled.indexOf(0, 1).getFirst());
         FilledStore.flip(filled.indexOf(0, 2).getLast(), 100);
         Files.copy(
@@ -39,6 +40,7 @@ final class ReindexCommandTest extends FilledStoreTest {
 
     @Test
     void namedBuckets_areTheOnlyOnes() throws IOException {
+        unmerge();
         byte[] before = Files.readAllBytes(filled.indexOf(0, 1).getFirst());
         FilledStore.flip(filled.indexOf(0, 1).getFirst(), 100);
         FilledStore.flip(filled.indexOf(1, 1).getFirst(), 100);
@@ -83,6 +85,7 @@ final class ReindexCommandTest extends FilledStoreTest {
 
     @Test
     void missingSegment_isNamedAndNothingIsDone() throws IOException {
+        unmerge();
         Files.delete(filled.segment(1, 2));
         byte[] before = Files.readAllBytes(filled.indexOf(0, 1).getFirst());
 

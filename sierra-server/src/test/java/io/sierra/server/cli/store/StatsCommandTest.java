@@ -135,7 +135,7 @@ final class StatsCommandTest extends FilledStoreTest {
 
     @Test
     void segmentWithoutIndex_isNamedAndItsEventsAreCounted() throws IOException {
-        FilledStore.deleteTree(home.resolve("data/buckets/00000/runs"));
+        unmerge();
         Files.delete(filled.indexOf(0, 2).getFirst());
         FilledStore.flip(filled.indexOf(0, 4).getLast(), 20);
 
