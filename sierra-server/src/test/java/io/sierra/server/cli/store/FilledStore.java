@@ -65,9 +65,10 @@ final class FilledStore {
         return copy;
     }
 
+    /** Whether there are enough, and the last sealed one stays out of the runs of four. */
     private static boolean hasSegments(EventStore store) {
         return Stream.of(store.bucket(0).status(), store.bucket(1).status())
-                .allMatch(bucket -> bucket.segments() >= SEGMENTS);
+                .allMatch(bucket -> bucket.segments() >= SEGMENTS && bucket.segments() % 4 != 1);
     }
 
     private static boolean isIndexed(EventStore store) {
