@@ -140,21 +140,24 @@ class ClientFaultsTest {
 
     /**
      * On a busy machine the last append waits long, and the client may take the node for lost. It
-     * then connects again and repeats appends, for which no order is promised.
+     * then connects again and repeats appends, for which no order is promised. It would also repeat
+     * those that are refused while the indexes of many short segments wait.
      */
     @Test
-    void appendAsync_fasterThanTheNode_waitsAndKeepsTheOrder() {
+    void appendAsync_fasterThanTheNode_waitsAndKeepsTheOrder() throws IOException {
         int count = 20_000;
         Orders.Event large = new Orders.Placed("c".repeat(1_500), BigDecimal.TEN, "EUR");
-        try (SierraClient client = connect(Duration.ofMinutes(10), first)) {
-            int connections = first.connections.get() + 1; // with the one for appends
+        try (RealServer node = RealServer.withLongSegments();
+                Wire wire = new Wire(node.address());
+                SierraClient client = connect(Duration.ofMinutes(10), wire)) {
+            int connections = wire.connections.get() + 1; // with the one for appends
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             List<CompletableFuture<Appended>> appended = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 appended.add(orders.appendAsync(stream, ExpectedVersion.any(), List.of(large)));
             }
             long[] versions = appended.stream().mapToLong(a -> a.join().lastVersion()).toArray();
-            if (first.connections.get() > connections) {
+            if (wire.connections.get() > connections) {
                 Arrays.sort(versions);
             }
             assertThat(versions).isEqualTo(LongStream.range(0, count).toArray());
