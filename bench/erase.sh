@@ -9,7 +9,8 @@
 # of rounds take turns, and their medians are compared. A round that erases begins with the orders, which another
 # connection gives one after the other, and has to end before the files are done.
 #
-# Also: SEGMENTS, ERASURES (in a round), RATE (appends a second), SECONDS_EACH (of a round), ROUNDS (of each kind),
+# Also: SEGMENTS (of 40,000 events; a real one holds many of these),
+# ERASURES (in a round), RATE (appends a second), SECONDS_EACH (of a round), ROUNDS (of each kind),
 # BENCH_DIR (the disk; 1 GB), SIERRADB (the launcher), SIERRA_PORT. Needs redis-cli, redis-benchmark and a JDK.
 set -euo pipefail
 
@@ -84,7 +85,7 @@ for kind in idle erasing; do
 done
 echo
 awk -v idle="$(median_of idle 3)" -v erasing="$(median_of erasing 3)" -v seconds="$(median_of seconds 1)" \
-  -v what="$erasures erasures in $segments segments" \
+  -v what="$erasures erasures among $((segments * 40000)) events" \
   'BEGIN { printf "%s take %s s, and appends %.2f times their idle p99.9.\n", what, seconds, erasing / idle }'
 if grep -rqaF "$marker" "$work/store"; then
   echo "the files still have it" >&2
