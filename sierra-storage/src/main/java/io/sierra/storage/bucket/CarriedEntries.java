@@ -17,7 +17,6 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * Frames written after the checkpoint of the next segment, so that a start reads one segment: the
@@ -52,8 +51,7 @@ final class CarriedEntries {
     static CarriedEntries read(
             BucketFiles files, SegmentId segment, Collection<PartitionLog> logs, Erasures erasures)
             throws IOException {
-        List<ReplicaState> states =
-                logs.stream().map(PartitionLog::replicaState).filter(Objects::nonNull).toList();
+        List<ReplicaState> states = LogReplay.replicaStates(logs);
         if (logs.stream().noneMatch(PartitionLog::hasUnconfirmed)) {
             return new CarriedEntries(states, List.of());
         }

@@ -43,26 +43,36 @@ final class LogReplay {
                 .toList();
     }
 
+    /** Promises and configurations of the logs that have any. */
+    static List<ReplicaState> replicaStates(Collection<PartitionLog> logs) {
+        return logs.stream().map(PartitionLog::replicaState).filter(Objects::nonNull).toList();
+    }
+
     /** The state of logs whose frames end at this offset. */
     static Bookmark bookmark(long fileOffset, Collection<PartitionLog> logs) {
         return new Bookmark(
                 fileOffset,
                 positions(logs),
-                logs.stream().map(PartitionLog::replicaState).filter(Objects::nonNull).toList(),
+                replicaStates(logs),
                 logs.stream()
                         .flatMap(log -> log.unconfirmed().stream())
                         .map(UnconfirmedEntry::fileOffset)
                         .toList());
     }
 
-    /** Lets empty logs begin at a bookmark; its unconfirmed entries are to be applied next. */
-    void restore(Bookmark bookmark) {
-        for (Checkpoint.Position position : bookmark.positions()) {
+    /** Lets empty logs begin at these positions. */
+    void restore(List<Checkpoint.Position> positions) {
+        for (Checkpoint.Position position : positions) {
             PartitionLog log = logs.get(position.partitionId());
             if (log != null) {
                 log.restore(position);
             }
         }
+    }
+
+    /** Lets empty logs begin at a bookmark; its unconfirmed entries are to be applied next. */
+    void restore(Bookmark bookmark) {
+        restore(bookmark.positions());
         for (ReplicaState state : bookmark.replicas()) {
             PartitionLog log = logs.get(state.partitionId());
             if (log != null) {

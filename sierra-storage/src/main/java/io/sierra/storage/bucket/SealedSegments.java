@@ -8,7 +8,6 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.Bookmark;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.Checkpoint.Position;
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
@@ -197,11 +196,8 @@ final class SealedSegments implements SegmentEvents {
 
     @Override
     public long eventsBefore(int segmentNumber) {
-        try (FrameSearch search = files.search(files.segment(bucketId, segmentNumber))) {
-            boolean isThere =
-                    search.look(SegmentHeader.LENGTH_BYTES) == Verdict.VALID
-                            && search.frame().kind() == FrameKind.CHECKPOINT;
-            return isThere ? Checkpoint.events(search.frame().checkpoint()) : 0;
+        try {
+            return Checkpoint.events(SegmentEntries.checkpoint(files, bucketId, segmentNumber));
         } catch (IOException _) {
             return 0;
         }
@@ -330,14 +326,7 @@ final class SealedSegments implements SegmentEvents {
 
         private void apply(FrameReader frame) {
             switch (frame.kind()) {
-                case CHECKPOINT ->
-                        frame.checkpoint()
-                                .forEach(position -> {
-                                    PartitionLog log = replayed.get(position.partitionId());
-                                    if (log != null) {
-                                        log.restore(position);
-                                    }
-                                });
+                case CHECKPOINT -> replay.restore(frame.checkpoint());
                 case EVENTS, ERASED, TERM_START, LOST, CONFIGURATION -> {
                     PartitionLog log = replay.apply(frame);
                     if (log != null) {

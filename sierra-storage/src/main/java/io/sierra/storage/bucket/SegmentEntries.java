@@ -77,7 +77,8 @@ final class SegmentEntries implements AutoCloseable {
                 + 1;
     }
 
-    private static List<Checkpoint.Position> checkpoint(BucketFiles files, int bucketId, int number)
+    /** Positions of the partitions when a segment began; fails if they cannot be read. */
+    static List<Checkpoint.Position> checkpoint(BucketFiles files, int bucketId, int number)
             throws IOException {
         SegmentId segment = files.segment(bucketId, number);
         try (FrameSearch search = open(files, segment, ENTRY_CHUNK_BYTES)) {

@@ -39,8 +39,7 @@ public final class Bookmarks {
 
     /** Offset up to which an open segment is known to have had durable frames; 0 if to none. */
     public long provenEnd() throws IOException {
-        List<Part> parts = parts();
-        return parts.stream()
+        return parts().stream()
                 .map(Part::to)
                 .filter(Objects::nonNull)
                 .mapToLong(Bookmark::fileOffset)

@@ -193,7 +193,6 @@ public final class IndexCheck {
     }
 
     private Optional<Problem> headerProblem(IndexFileId id) throws IOException {
-
         try (DeviceFile file = device.openForReading(id.path())) {
             ByteBuffer header = ByteBuffer.allocate(IndexFileHeader.LENGTH);
             file.read(header, 0);

@@ -30,13 +30,7 @@ final class IndexReplacer {
      * may be written again, without erased events, as soon as it has its table.
      */
     synchronized void useJoined(SealedTable joined) throws IOException {
-        try {
-            store.deleteParts(joined.segments().first());
-        } catch (IOException | RuntimeException | Error e) {
-            joined.discard();
-            throw e;
-        }
-        snapshots.merge(joined);
+        snapshots.merge(store.withoutParts(joined));
     }
 
     /** Puts a run in the place of its inputs, which readers of an older snapshot may still read. */

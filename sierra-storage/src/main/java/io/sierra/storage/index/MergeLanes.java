@@ -102,7 +102,7 @@ public final class MergeLanes implements AutoCloseable {
     }
 
     /** Whether more files of short merges wait than look-ups should have to ask. */
-    boolean isShortLate() {
+    private boolean isShortLate() {
         return ofBucket.stream()
                 .anyMatch(lanes ->
                         lanes.files.unjoined() > MAX_UNJOINED
@@ -124,7 +124,7 @@ public final class MergeLanes implements AutoCloseable {
     }
 
     /** Whether merges are to end. */
-    public boolean isStopped() {
+    boolean isStopped() {
         return mergingShort.isClosed();
     }
 
@@ -133,17 +133,12 @@ public final class MergeLanes implements AutoCloseable {
         joining.finish();
     }
 
-    /** Begins no more merges; those under way are to ask {@link #isStopped}. Any thread. */
-    public void stop() {
+    /** Begins no more merges, and waits for those under way: they are to ask {@link #isStopped}. */
+    @Override
+    public void close() {
         joining.stop();
         mergingShort.stop();
         mergingLong.stop();
-    }
-
-    /** Does the same, and waits for the merges under way. */
-    @Override
-    public void close() {
-        stop();
         joining.close();
         mergingShort.close();
         mergingLong.close();

@@ -38,6 +38,11 @@ final class Snapshot extends RefCounted {
         this.tables.forEach(SealedTable::retain);
     }
 
+    /** Number of sealed indexes that are in memory only. */
+    int pendingSeals() {
+        return (int) open.stream().filter(OpenIndex::isSealed).count();
+    }
+
     RecentStreams recent() {
         return recent;
     }

@@ -31,7 +31,7 @@ final class TableStore {
     private static final int ROOM_FOR_MERGES_THAT_CAN_WAIT = 8;
 
     /** Events that a rebuild keeps on the heap; a segment with more is indexed in parts. */
-    static final int MAX_REBUILT_AT_ONCE = 100_000;
+    private static final int MAX_REBUILT_AT_ONCE = 100_000;
 
     private final Device device;
     private final MappingCache mappings;
@@ -243,7 +243,7 @@ final class TableStore {
     }
 
     /** Returns a segment's new table when the files of its parts are gone, or discards it. */
-    private SealedTable withoutParts(SealedTable table) throws IOException {
+    SealedTable withoutParts(SealedTable table) throws IOException {
         try {
             deleteParts(table.segments().first());
             return table;
@@ -334,10 +334,8 @@ final class TableStore {
             device.delete(directory);
         }
         device.syncDirectory(IndexPaths.runs(bucketDirectory));
-        forgetMappings(
-                range,
-                IndexFileId.NO_PART); // as long as a file is mapped, the disk does not get its room
-        // back
+        // As long as a file is mapped, the disk does not get its room back.
+        forgetMappings(range, IndexFileId.NO_PART);
     }
 
     /** Deletes the index files of segments that a run covers. */
