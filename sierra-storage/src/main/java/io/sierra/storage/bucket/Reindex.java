@@ -77,7 +77,7 @@ public final class Reindex implements AutoCloseable {
 
     /** Deletes the runs and drops notes of damage that is gone, when all segments are rebuilt. */
     public void finish() throws IOException {
-        deleteRuns(_ -> true);
+        indexes.deleteRuns();
         // Of the open segment: the next start reads all of it, and finds any damage there.
         IndexFiles.deleteParts(device, SegmentId.bucketDirectory(bucketId));
         if (!notes.areLost()) { // lost ones may have been about the newest segment, too

@@ -146,6 +146,21 @@ public final class IndexCheck {
         return null;
     }
 
+    /**
+     * Finds the problems of a run.
+     *
+     * @deprecated segments keep no indexes to compare their run with: this checks it in itself, as
+     *     {@link #open} does
+     */
+    @Deprecated
+    public List<Problem> compareRun(Run run, LongConsumer bytesRead) throws IOException {
+        List<Problem> problems = new ArrayList<>();
+        try (Sources sources = new Sources(this)) {
+            var _ = open(run, sources, problems, bytesRead);
+        }
+        return problems;
+    }
+
     /** The problem of a run that has other entries than the frames of a segment give. */
     public Problem differenceOf(SegmentRange run, int segment) {
         String directory = IndexPaths.directory(bucketDirectory, run.first(), run.last());

@@ -63,6 +63,11 @@ public final class IndexFiles {
         }
     }
 
+    /** Deletes all runs, see {@link #deleteRuns(Predicate)}. */
+    public void deleteRuns() throws IOException {
+        deleteRuns(_ -> true);
+    }
+
     /** Deletes runs. Their segments need indexes of their own then, which a start merges again. */
     public void deleteRuns(Predicate<SegmentRange> isWanted) throws IOException {
         for (SegmentRange run : store.listRuns()) {

@@ -20,12 +20,6 @@ public interface StreamLister {
                         throws IOException {
                     throw new IOException("events cannot be counted here");
                 }
-
-                @Override
-                public EventCounts count(byte[] prefix, IntPredicate partitions)
-                        throws IOException {
-                    return count(EventGrouping.NONE, partitions);
-                }
             };
 
     /**
@@ -43,5 +37,7 @@ public interface StreamLister {
     EventCounts count(EventGrouping by, IntPredicate partitions) throws IOException;
 
     /** Counts the streams whose names have a prefix, and their events. */
-    EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException;
+    default EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException {
+        throw new IOException("events cannot be counted here");
+    }
 }

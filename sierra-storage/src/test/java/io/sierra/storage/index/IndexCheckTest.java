@@ -32,6 +32,21 @@ final class IndexCheckTest {
         }
     }
 
+    @Test
+    @SuppressWarnings("deprecation") // what programs for earlier releases call
+    void compareRun_namesAFileThatIsMissing() throws IOException {
+        try (IndexWorld world = IndexWorld.open(device, new IndexModel(new Random(1), 20), 2)) {
+            world.addSegments(2, 100);
+            IndexCheck check = new IndexCheck(device, IndexWorld.BUCKET);
+            assertThat(check.compareRun(new Run(0, 1), _ -> {})).isEmpty();
+
+            device.delete(EVENTS);
+
+            assertThat(check.compareRun(new Run(0, 1), _ -> {}))
+                    .containsExactly(new Problem(EVENTS, 0, "is missing", true));
+        }
+    }
+
     /** Deletes the file as a merge does with a replaced run. */
     private void deleteAndCut() {
         try (DeviceFile file = device.open(EVENTS)) {
