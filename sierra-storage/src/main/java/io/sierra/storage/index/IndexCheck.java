@@ -4,6 +4,7 @@ import io.sierra.storage.index.ComparingDevice.DifferenceException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -304,12 +305,13 @@ public final class IndexCheck {
 
     /** Reads whole blocks, whose length suits {@link Device#MAX_BLOCK_BYTES}. */
     private Optional<Problem> blockProblem(IndexFileId id, LongConsumer bytesRead) {
-        ByteBuffer block =
-                ByteBuffer.allocateDirect(2 * IndexBlock.LENGTH)
-                        .alignedSlice(IndexBlock.LENGTH)
-                        .order(ByteOrder.LITTLE_ENDIAN);
         long number = 0;
-        try (DeviceFile file = device.openUncachedForReading(id.path())) {
+        try (Arena arena = Arena.ofConfined();
+                DeviceFile file = device.openUncachedForReading(id.path())) {
+            ByteBuffer block =
+                    arena.allocate(IndexBlock.LENGTH, Device.MAX_BLOCK_BYTES)
+                            .asByteBuffer()
+                            .order(ByteOrder.LITTLE_ENDIAN);
             while (true) {
                 int count = file.read(block.clear(), number * IndexBlock.LENGTH);
                 if (count == 0) {
