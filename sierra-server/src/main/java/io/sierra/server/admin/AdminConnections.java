@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import java.util.LinkedHashSet;
+import java.util.List;
 
 /**
  * Sets up HTTP on each connection, within limits. A new connection always gets a place: browsers
@@ -55,6 +56,12 @@ final class AdminConnections extends ChannelInitializer<Channel> {
                         new HttpServerKeepAliveHandler(),
                         new HttpObjectAggregator(MAX_BODY_BYTES),
                         new AdminRequests(pages, console));
+    }
+
+    /** Closes those that the console has not taken. Only for the event loop. */
+    @SuppressWarnings("FutureReturnValueIgnored") // done at once, on the event loop
+    void closeAll() {
+        List.copyOf(open).forEach(Channel::close);
     }
 
     /** Keeps a connection's place until it is closed, or the console takes it. */

@@ -24,9 +24,11 @@ import java.util.function.Supplier;
 public final class AdminListener implements AutoCloseable {
     private final EventLoopGroup thread;
     private final Channel listening;
+    private final AdminConnections connections;
 
     private AdminListener(InetSocketAddress address, AdminConnections connections)
             throws IOException {
+        this.connections = connections;
         IoModel ioModel = IoModel.best();
         thread =
                 new MultiThreadIoEventLoopGroup(
@@ -94,6 +96,10 @@ public final class AdminListener implements AutoCloseable {
     /** Closes all connections. After that nothing here uses the node any more. */
     @Override
     public void close() {
+        if (thread.isShuttingDown()) return;
+        // An event loop that is busy when it is shut down may leave its channels open.
+        listening.close().awaitUninterruptibly();
+        thread.submit(connections::closeAll).awaitUninterruptibly();
         close(thread);
     }
 

@@ -71,6 +71,20 @@ final class AdminListenerTest {
     }
 
     @Test
+    void close_whileTheThreadIsBusy_freesThePortAndEndsConnections() throws IOException {
+        for (int round = 0; round < 300; round++) {
+            InetSocketAddress address = admin.localAddress();
+            try (Socket idle = connect()) {
+                assertThat(get("/health/live")).endsWith("live\n");
+                admin.close();
+
+                assertThat(idle.getInputStream().read()).isEqualTo(-1);
+            }
+            admin = AdminListener.start(address, Set.of(), node, server::status, server::takeOver);
+        }
+    }
+
+    @Test
     void health_ofANodeThatServes_isGood() throws IOException {
         assertThat(get("/health/live"))
                 .startsWith("HTTP/1.1 200 OK\r\n")
