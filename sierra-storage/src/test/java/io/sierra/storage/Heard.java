@@ -21,6 +21,13 @@ final class Heard implements CheckListener {
         return heard;
     }
 
+    /** Verifies with a heap that takes no more than one event of an index. */
+    static Heard ofVerifyWithoutHeap(Device device) throws IOException {
+        Heard heard = new Heard();
+        new StoreCheck(StoreFiles.open(device), heard).verify(1, 0);
+        return heard;
+    }
+
     static Heard ofScrub(Device device) throws IOException {
         Heard heard = new Heard();
         new StoreCheck(StoreFiles.open(device), heard).scrub();

@@ -149,12 +149,42 @@ final class LongSegmentsTest {
         Heard heard = Heard.ofVerify(disk);
         assertThat(heard.findings).isEmpty();
         assertThat(heard.notes).isEmpty();
+        assertThat(Heard.ofVerifyWithoutHeap(disk).findings).isEmpty();
         assertThat(
                         StatsReader.read(StoreFiles.open(disk), 1, _ -> {})
                                 .buckets()
                                 .getFirst()
                                 .streams())
                 .isEqualTo(versions.size());
+    }
+
+    @Test
+    void verify_withoutHeapForAnIndex_findsTheSame() throws IOException {
+        appendAndSettle(SEGMENT_EVENTS + PART_EVENTS);
+        assertThat(Heard.ofVerifyWithoutHeap(disk).findings).isEmpty();
+
+        disk.flipBits(FIRST_SEGMENT + "/stream.sidx", 400, 1);
+        disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 12"), 1);
+
+        assertThat(Heard.ofVerifyWithoutHeap(disk).findings)
+                .hasSize(2)
+                .containsExactlyElementsOf(Heard.ofVerify(disk).findings);
+    }
+
+    @Test
+    void stats_ofASegmentThatIsStillInParts_countItsStreams() throws IOException {
+        device.faults().failAt(Faults.Operation.CREATE, "/index.eidx");
+        for (int i = 0; i < SEGMENT_EVENTS + 1; i++) {
+            append(1);
+            var _ = background.stepSealing();
+        }
+        var _ = background.settle(20);
+        assertThat(disk.list(FIRST_SEGMENT)).doesNotContain("index.eidx");
+
+        var bucket = StatsReader.read(StoreFiles.open(disk), 1, _ -> {}).buckets().getFirst();
+
+        assertThat(bucket.segmentsWithoutIndex()).isEmpty();
+        assertThat(bucket.streams()).isEqualTo(versions.size());
     }
 
     @Test

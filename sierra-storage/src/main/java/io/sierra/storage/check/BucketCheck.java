@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks one bucket, segment by segment: every frame, the logs of its partitions, and the indexes
- * against the frames. The index of one segment at a time is in memory.
+ * against the frames. The index of one segment at a time is made for that.
  */
 final class BucketCheck {
     private final StoreFiles files;
@@ -27,8 +27,8 @@ final class BucketCheck {
     private final LogCheck logs;
     private int lastSegment;
 
-    /** Contents of the segment that is being read. */
-    private SegmentContents contents = new SegmentContents(0);
+    /** Contents of the segment that is being read; null without indexes to compare. */
+    private @Nullable SegmentContents contents;
 
     private final @Nullable IndexComparison indexes;
     private final boolean running;
@@ -148,7 +148,9 @@ final class BucketCheck {
 
     private void checkFrames(SegmentFile segment, String file) throws IOException {
         checkHeader(segment.id(), file);
-        contents = new SegmentContents(segment.id().segmentNumber());
+        if (indexes != null) {
+            contents = new SegmentContents(indexes.begin(segment.id().segmentNumber()));
+        }
         boolean whole = true;
         long firstDamage = -1;
         long dataEnd;
@@ -179,8 +181,7 @@ final class BucketCheck {
         logs.endSegment(
                 segment.kind() == SegmentFile.Kind.SEALED ? checkpointBehind(segment) : null);
         segments++;
-        events += contents.events();
-        checkIndex(segment, dataEnd, whole && contents.fits());
+        checkIndex(segment, dataEnd, whole);
     }
 
     /**
@@ -189,16 +190,17 @@ final class BucketCheck {
      * @param whole whether nothing of the segment is damaged
      */
     private void checkIndex(SegmentFile segment, long dataEnd, boolean whole) throws IOException {
-        if (indexes == null) {
+        if (indexes == null || contents == null) {
             verifyIndex(segment);
             return;
         }
+        events += contents.events();
         contents.report(indexes);
         if (contents.lostEvents() > 0) {
             indexes.noteLost(segment.id().segmentNumber(), contents.lostEvents());
         }
         if (segment.kind() == SegmentFile.Kind.SEALED) {
-            indexes.compare(contents.index(), dataEnd, whole);
+            indexes.compare(contents.index(), dataEnd, whole && contents.fits());
         } else {
             indexes.addOpen(contents.index());
         }
@@ -293,7 +295,9 @@ final class BucketCheck {
 
     private void onConfirmed(int partitionId, LogFollower.Entry entry) {
         if (entry instanceof UnconfirmedEntry withEvents) {
-            withEvents.addTo(contents, partitionId);
+            if (contents != null) {
+                withEvents.addTo(contents, partitionId);
+            }
         } else {
             events += entry.endSequence() - entry.firstSequence();
         }

@@ -8,10 +8,11 @@ import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexCheck;
 import io.sierra.storage.index.IndexCheck.Problem;
 import io.sierra.storage.index.IndexCheck.Run;
-import io.sierra.storage.index.OpenIndex;
+import io.sierra.storage.index.ScannedIndex;
 import io.sierra.storage.index.Sources;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileWindow;
+import io.sierra.storage.io.Scratch;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
@@ -43,12 +44,16 @@ final class IndexComparison implements AutoCloseable {
     private final CheckListener listener;
     private final Scratch scratch;
     private final IndexCheck check;
+    private final long heapBytes;
     private final Sources sources;
     private final Set<StreamKey> reported = new HashSet<>();
     private final RunComparison runs;
 
     /** Events that are lost for good, by segment. */
     private final NavigableMap<Integer, Long> acceptedEvents = new TreeMap<>();
+
+    /** Index of the segment that was begun last. */
+    private @Nullable ScannedIndex scanned;
 
     /** Missing indexes; those of the newest segments may be yet to be written. */
     private final List<BadIndex> missing = new ArrayList<>();
@@ -58,17 +63,20 @@ final class IndexComparison implements AutoCloseable {
     /**
      * A comparison for one bucket.
      *
-     * @param scratch for indexes that are missing or bad
+     * @param scratch for indexes that are missing, bad, or too large
+     * @param heapBytes for the index of a segment
      */
     IndexComparison(
             StoreFiles files,
             int bucketId,
             Scratch scratch,
+            long heapBytes,
             boolean running,
             CheckListener listener) {
         this.files = files;
         this.bucketId = bucketId;
         this.scratch = scratch;
+        this.heapBytes = heapBytes;
         this.running = running;
         this.listener = listener;
         this.check = new IndexCheck(files.device(), SegmentId.bucketDirectory(bucketId));
@@ -86,6 +94,15 @@ final class IndexComparison implements AutoCloseable {
         return new Finding(Kind.INDEX, file, problem.fileOffset(), text, List.of());
     }
 
+    /** Begins the index of a segment's frames, and ends that of the segment before. */
+    ScannedIndex begin(int segment) throws IOException {
+        if (scanned != null) {
+            scanned.close();
+        }
+        scanned = new ScannedIndex(check, segment, scratch, heapBytes);
+        return scanned;
+    }
+
     /**
      * Compares the index of a sealed segment.
      *
@@ -93,7 +110,7 @@ final class IndexComparison implements AutoCloseable {
      * @param whole whether nothing of the segment is lost; else only checksums are compared, since
      *     an index may have been made before or after the loss
      */
-    void compare(OpenIndex index, long dataEnd, boolean whole) throws IOException {
+    void compare(ScannedIndex index, long dataEnd, boolean whole) throws IOException {
         int segment = index.segmentNumber();
         List<Problem> problems =
                 whole
@@ -116,8 +133,7 @@ final class IndexComparison implements AutoCloseable {
         }
         if (!isSource && !runs.standFor(segment)) {
             Device device = scratch.device();
-            device.createDirectories(
-                    SegmentId.segmentsDirectory(bucketId) + "/%010d".formatted(segment));
+
             check.writeSegment(device, index, dataEnd);
             sources.add(device, segment);
         }
@@ -159,7 +175,7 @@ final class IndexComparison implements AutoCloseable {
     }
 
     /** Takes the index of the open segment, which has no files. */
-    void addOpen(OpenIndex index) {
+    void addOpen(ScannedIndex index) {
         sources.add(index);
     }
 
@@ -384,7 +400,10 @@ final class IndexComparison implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         sources.close();
+        if (scanned != null) {
+            scanned.close();
+        }
     }
 }

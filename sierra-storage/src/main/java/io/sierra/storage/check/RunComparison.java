@@ -2,7 +2,7 @@ package io.sierra.storage.check;
 
 import io.sierra.storage.index.CheckedRun;
 import io.sierra.storage.index.IndexCheck;
-import io.sierra.storage.index.OpenIndex;
+import io.sierra.storage.index.ScannedIndex;
 import io.sierra.storage.index.SegmentDigests;
 import io.sierra.storage.index.Sources;
 import java.io.IOException;
@@ -55,7 +55,7 @@ final class RunComparison {
     }
 
     /** Notes the index of a segment's frames, of which none is lost. */
-    void note(OpenIndex index) throws IOException {
+    void note(ScannedIndex index) throws IOException {
         digests.put(index.segmentNumber(), SegmentDigests.of(index));
     }
 

@@ -2,7 +2,7 @@ package io.sierra.storage.check;
 
 import io.sierra.storage.index.EventSink;
 import io.sierra.storage.index.IndexCheck;
-import io.sierra.storage.index.OpenIndex;
+import io.sierra.storage.index.ScannedIndex;
 import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ import java.util.List;
  * not follow the one before in their stream are noted.
  */
 final class SegmentContents implements EventSink {
-    private final OpenIndex index;
+    private final ScannedIndex index;
     private final List<VersionAgain> again = new ArrayList<>();
     private boolean fits = true;
     private long events;
@@ -22,8 +22,8 @@ final class SegmentContents implements EventSink {
     /** A version that its stream has had already. */
     private record VersionAgain(Event event, long expected) {}
 
-    SegmentContents(int segmentNumber) {
-        this.index = new OpenIndex(segmentNumber);
+    SegmentContents(ScannedIndex index) {
+        this.index = index;
     }
 
     @Override
@@ -32,14 +32,14 @@ final class SegmentContents implements EventSink {
             case Event event -> add(event);
             case Loss loss -> {
                 lostEvents += loss.endSequence() - loss.firstSequence();
-                IndexCheck.add(index, loss);
+                IndexCheck.add(index.next(), loss);
             }
         }
     }
 
     private void add(Event event) {
         events++;
-        long expected = IndexCheck.add(index, event);
+        long expected = IndexCheck.add(index.next(), event);
         if (expected == IndexCheck.FITS) {
             return;
         }
@@ -52,7 +52,7 @@ final class SegmentContents implements EventSink {
     }
 
     /** The index of the events so far. */
-    OpenIndex index() {
+    ScannedIndex index() {
         return index;
     }
 

@@ -1,6 +1,9 @@
 package io.sierra.storage.check;
 
+import io.sierra.storage.index.ScannedIndex;
+import io.sierra.storage.io.Scratch;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -62,15 +65,26 @@ public final class StoreCheck {
 
     /** Checks everything: frames, logs, indexes against frames, versions and ids. */
     public CheckCounts verify(int threads) throws IOException {
+        return verify(threads, ScannedIndex.usualHeapBytes());
+    }
+
+    /**
+     * Does the same with a given share of the heap.
+     *
+     * @param heapBytes for each thread's index; the rest goes to the directory for temporary files
+     */
+    public CheckCounts verify(int threads, long heapBytes) throws IOException {
         try (Scratch scratch = new Scratch()) {
-            return run(threads, (bucketId, running) -> verifyBucket(bucketId, scratch, running));
+            return run(
+                    threads,
+                    (bucketId, running) -> verifyBucket(bucketId, scratch, heapBytes, running));
         }
     }
 
-    private CheckCounts verifyBucket(int bucketId, Scratch scratch, boolean running)
+    private CheckCounts verifyBucket(int bucketId, Scratch scratch, long heapBytes, boolean running)
             throws IOException {
         try (IndexComparison indexes =
-                new IndexComparison(files, bucketId, scratch, running, listener)) {
+                new IndexComparison(files, bucketId, scratch, heapBytes, running, listener)) {
             return new BucketCheck(files, bucketId, indexes, running, listener).run();
         }
     }
@@ -127,6 +141,7 @@ public final class StoreCheck {
         } catch (ExecutionException e) {
             switch (e.getCause()) {
                 case IOException cause -> throw cause;
+                case UncheckedIOException cause -> throw cause.getCause();
                 case RuntimeException cause -> throw cause;
                 case Error cause -> throw cause;
                 case null, default -> throw new IllegalStateException(e);

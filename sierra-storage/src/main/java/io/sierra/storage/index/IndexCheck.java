@@ -88,11 +88,21 @@ public final class IndexCheck {
 
     /** Compares the files of a sealed segment, byte by byte, with an index of its frames. */
     public List<Problem> compareSegment(OpenIndex index, long dataLengthBytes) throws IOException {
+        return compareSegment(
+                index.segmentNumber(), id -> comparing(_ -> {}).write(id, index, dataLengthBytes));
+    }
+
+    /** Does the same with an index that may be too large for the heap. */
+    public List<Problem> compareSegment(ScannedIndex index, long dataLengthBytes)
+            throws IOException {
+        return compareSegment(
+                index.segmentNumber(), id -> index.write(comparing(_ -> {}), id, dataLengthBytes));
+    }
+
+    private List<Problem> compareSegment(int segment, Writing writing) throws IOException {
         List<Problem> problems = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {
-            IndexFileId id = idOf(kind, index.segmentNumber(), index.segmentNumber());
-            compare(id, () -> comparing(_ -> {}).write(id, index, dataLengthBytes))
-                    .ifPresent(problems::add);
+            compare(idOf(kind, segment, segment), writing).ifPresent(problems::add);
         }
         return problems;
     }
@@ -103,6 +113,19 @@ public final class IndexCheck {
         for (IndexKind kind : IndexKind.values()) {
             IndexFileId id = idOf(kind, index.segmentNumber(), index.segmentNumber());
             new IndexWriting(target, () -> false).write(id, index, dataLengthBytes);
+        }
+    }
+
+    /** Does the same with an index that may be too large for the heap, and makes the directory. */
+    public void writeSegment(Device target, ScannedIndex index, long dataLengthBytes)
+            throws IOException {
+        int segment = index.segmentNumber();
+        target.createDirectories(directoryOf(new SegmentRange(segment, segment)));
+        for (IndexKind kind : IndexKind.values()) {
+            index.write(
+                    new IndexWriting(target, () -> false),
+                    idOf(kind, segment, segment),
+                    dataLengthBytes);
         }
     }
 
@@ -132,8 +155,7 @@ public final class IndexCheck {
             Map<IndexKind, IndexFile> files = sources.map(device, range, IndexFileId.NO_PART);
             CheckedRun checked = new CheckedRun(range, files);
             for (IndexFile file : files.values()) {
-                IndexFileId id = file.header().id();
-                compare(id, () -> comparing(_ -> {}).write(id, List.of(file), 0))
+                compare(file.header().id(), id -> comparing(_ -> {}).write(id, List.of(file), 0))
                         .ifPresent(problems::add);
             }
             if (!problems.isEmpty()) return null;
@@ -164,16 +186,15 @@ public final class IndexCheck {
 
     /** The problem of a run that has other entries than the frames of a segment give. */
     public Problem differenceOf(SegmentRange run, int segment) {
-        String directory = IndexPaths.directory(bucketDirectory, run.first(), run.last());
         return new Problem(
-                directory,
+                directoryOf(run),
                 0,
                 "its entries are not those of the frames in segment " + segment,
                 false);
     }
 
     private interface Writing {
-        void run() throws IOException;
+        void run(IndexFileId id) throws IOException;
     }
 
     private Optional<Problem> compare(IndexFileId id, Writing writing) throws IOException {
@@ -182,7 +203,7 @@ public final class IndexCheck {
             if (notThisFile.isPresent()) {
                 return notThisFile;
             }
-            writing.run();
+            writing.run(id);
             return Optional.empty();
         } catch (NoSuchFileException _) {
             return Optional.of(missing(id));
@@ -335,6 +356,10 @@ public final class IndexCheck {
             String text = String.valueOf(e.getMessage());
             return Optional.of(problem(id, number * IndexBlock.LENGTH, text));
         }
+    }
+
+    String directoryOf(SegmentRange range) {
+        return IndexPaths.directory(bucketDirectory, range.first(), range.last());
     }
 
     IndexFileId idOf(IndexKind kind, SegmentRange range, int part) {

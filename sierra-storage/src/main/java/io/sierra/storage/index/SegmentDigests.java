@@ -18,12 +18,12 @@ public final class SegmentDigests {
     }
 
     /** The digest of a whole segment's index. */
-    public static long of(OpenIndex index) throws IOException {
+    public static long of(ScannedIndex index) throws IOException {
         int segment = index.segmentNumber();
         SegmentDigests one = new SegmentDigests(new SegmentRange(segment, segment));
-        var _ = one.add(index.events().cursor(segment));
-        var _ = one.add(index.partitions().cursor(segment));
-        var _ = one.add(index.streams().cursor(segment));
+        var _ = one.add(index.events());
+        var _ = one.add(index.series(IndexKind.PARTITION));
+        var _ = one.add(index.series(IndexKind.STREAM));
         return one.of(segment);
     }
 

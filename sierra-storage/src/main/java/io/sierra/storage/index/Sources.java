@@ -20,6 +20,7 @@ public final class Sources implements AutoCloseable {
     private final IndexCheck check;
     private final Arena arena = Arena.ofShared();
     private final List<OpenIndex> open = new ArrayList<>();
+    private final List<ScannedIndex> scanned = new ArrayList<>();
     private final List<IndexFile> files = new ArrayList<>();
     private final List<CheckedRun> runs = new ArrayList<>();
 
@@ -31,6 +32,11 @@ public final class Sources implements AutoCloseable {
     /** Adds an index that is complete. */
     public void add(OpenIndex index) {
         open.add(index);
+    }
+
+    /** Adds an index that is complete, and that its owner closes. */
+    public void add(ScannedIndex index) {
+        scanned.add(index);
     }
 
     /** Adds the files of a segment on a device; they stay open until {@link #close}. */
@@ -156,14 +162,16 @@ public final class Sources implements AutoCloseable {
     List<EventCursor> events() {
         List<EventCursor> cursors = new ArrayList<>();
         open.forEach(index -> cursors.add(index.events().cursor(index.segmentNumber())));
+        scanned.forEach(index -> cursors.add(index.events()));
         filesOf(IndexKind.EVENT).forEach(file -> cursors.add(new EventIndexFile(file).cursor()));
         runs.forEach(run -> cursors.add(run.events()));
         return cursors;
     }
 
-    List<SeriesCursor> series(IndexKind kind) {
+    List<SeriesCursor> series(IndexKind kind) throws IOException {
         List<SeriesCursor> cursors = new ArrayList<>();
         open.forEach(index -> cursors.add(index.series(kind).cursor(index.segmentNumber())));
+        for (ScannedIndex index : scanned) cursors.add(index.series(kind));
         filesOf(kind).forEach(file -> cursors.add(new SeriesIndexFile(file).cursor()));
         runs.forEach(run -> cursors.add(run.series(kind)));
         return cursors;

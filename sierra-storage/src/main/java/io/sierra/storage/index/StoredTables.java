@@ -14,6 +14,28 @@ final class StoredTables {
 
     private StoredTables() {}
 
+    /** Opens what {@link #open} does, else the tables of all its parts; none if one is missing. */
+    static List<SealedTable> openWholeOrParts(
+            Device device, MappingCache mappings, String bucketDirectory, int segment)
+            throws IOException {
+        SealedTable whole = open(device, mappings, bucketDirectory, segment);
+        if (whole != null) return List.of(whole);
+        List<Part> parts = new Bookmarks(device, bucketDirectory, segment).parts();
+        SegmentRange range = new SegmentRange(segment, segment);
+        List<SealedTable> tables = new ArrayList<>();
+        try {
+            for (Part part : parts) {
+                tables.add(SealedTable.open(mappings, bucketDirectory, range, part));
+                if (part.isLast()) return tables;
+            }
+        } catch (CorruptIndexException _) {
+            // joined since
+        }
+        tables.forEach(SealedTable::discard);
+        whole = open(device, mappings, bucketDirectory, segment);
+        return whole == null ? List.of() : List.of(whole);
+    }
+
     /** Opens the longest whole run that covers a segment, else its own table; null without any. */
     static @Nullable SealedTable open(
             Device device, MappingCache mappings, String bucketDirectory, int segment)

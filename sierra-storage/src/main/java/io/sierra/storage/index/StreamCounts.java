@@ -2,7 +2,9 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.io.Scratch;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +23,8 @@ public final class StreamCounts implements AutoCloseable {
     private final int sealedSegments;
     private final List<SealedTable> tables = new ArrayList<>();
     private final List<Integer> withoutIndex = new ArrayList<>();
-    private final OpenIndex open;
+    private final Scratch scratch = new Scratch();
+    private final ScannedIndex open;
 
     @FunctionalInterface
     public interface Visitor {
@@ -43,12 +46,17 @@ public final class StreamCounts implements AutoCloseable {
      */
     public StreamCounts(Device device, String bucketDirectory, int sealedSegments)
             throws IOException {
-        int files = IndexKind.values().length * sealedSegments;
-        this.mappings = new MappingCache(device, Math.max(1, files));
+        this.mappings =
+                new MappingCache(device, Math.max(1, IndexKind.values().length * sealedSegments));
         this.device = device;
         this.bucketDirectory = bucketDirectory;
         this.sealedSegments = sealedSegments;
-        this.open = new OpenIndex(sealedSegments);
+        this.open =
+                new ScannedIndex(
+                        new IndexCheck(device, bucketDirectory),
+                        sealedSegments,
+                        scratch,
+                        ScannedIndex.usualHeapBytes());
         try {
             openSegments();
         } catch (IOException | RuntimeException e) {
@@ -59,7 +67,7 @@ public final class StreamCounts implements AutoCloseable {
 
     /** Takes the events of the open segment, which has no index file. */
     public EventSink openSegment() {
-        return open;
+        return item -> open.next().accept(item);
     }
 
     /** Sealed segments that have no index yet, or a bad one: their events are not counted. */
@@ -76,7 +84,7 @@ public final class StreamCounts implements AutoCloseable {
                             table.series(IndexKind.STREAM).cursor(),
                             segment -> segment < sealedSegments));
         }
-        cursors.add(open.streams().cursor(sealedSegments));
+        cursors.add(open.series(IndexKind.STREAM));
         MergedSeries all = new MergedSeries(cursors);
         boolean more = all.next();
         while (more) {
@@ -101,7 +109,7 @@ public final class StreamCounts implements AutoCloseable {
         long[] location = new long[1];
         location[0] = FrameLocation.NONE;
         if (segment == sealedSegments) {
-            open.streams().locate(keyHigh, keyLow, version, version + 1, segment, location);
+            location[0] = open.locate(keyHigh, keyLow, version);
         } else {
             locate(keyHigh, keyLow, segment, version, location);
         }
@@ -127,13 +135,15 @@ public final class StreamCounts implements AutoCloseable {
     private void openSegments() throws IOException {
         int segment = 0;
         while (segment < sealedSegments) {
-            SealedTable table = StoredTables.open(device, mappings, bucketDirectory, segment);
-            if (table == null) {
+            List<SealedTable> found =
+                    StoredTables.openWholeOrParts(device, mappings, bucketDirectory, segment);
+            if (found.isEmpty()) {
                 withoutIndex.add(segment++); // perhaps not finished yet
             } else {
-                dropWithin(table.segments());
-                tables.add(table);
-                segment = table.segments().last() + 1;
+                SegmentRange range = found.getFirst().segments();
+                dropWithin(range);
+                tables.addAll(found);
+                segment = range.last() + 1;
             }
         }
     }
@@ -151,5 +161,10 @@ public final class StreamCounts implements AutoCloseable {
         tables.forEach(SealedTable::discard);
         tables.clear();
         mappings.close();
+        try (scratch) {
+            open.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

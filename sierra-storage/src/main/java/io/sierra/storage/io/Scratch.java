@@ -1,7 +1,5 @@
-package io.sierra.storage.check;
+package io.sierra.storage.io;
 
-import io.sierra.storage.io.Device;
-import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,12 +9,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Temporary directory for the indexes that a check has to make; most checks need none. */
-final class Scratch implements AutoCloseable {
+public final class Scratch implements AutoCloseable {
     private @Nullable Path directory;
     private @Nullable Device device;
 
     /** The directory, which is created with the first call. */
-    synchronized Device device() throws IOException {
+    public synchronized Device device() throws IOException {
         Device created = device;
         if (created == null) {
             directory = Files.createTempDirectory("sierradb-verify");
