@@ -24,3 +24,15 @@ make_class_archive() {
   rm -f "$4.$$"
   rm -rf "$training"
 }
+
+# make_base_archive JAVA_HOME writes the archive of the JVM's own classes, on which the other one builds. The
+# Java in a release comes without it, since it is never the same twice. ZGC takes one without compressed pointers.
+make_base_archive() {
+  base=$1/lib/server/classes_nocoops_coh.jsa
+  [ ! -f "$base" ] || return 0
+  if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' nice "$1/bin/java" -Xshare:dump "-XX:SharedArchiveFile=$base.$$" \
+    -XX:-UseCompressedOops -XX:+UseCompactObjectHeaders; then
+    mv "$base.$$" "$base"
+  fi
+  rm -f "$base.$$"
+}

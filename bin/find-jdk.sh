@@ -1,7 +1,8 @@
 # Sets JAVA_HOME to a JDK that is new enough; for sourcing by POSIX shells.
 #
 # find_jdk looks in JAVA_HOME, at the java on the PATH, in the usual directories and in SDKMAN, and
-# returns 1 with a message if there is none. `find_jdk java` is content with something that runs
+# returns 1 with the line that installs one if there is none.
+# `find_jdk java` is content with something that runs
 # programs, `find_jdk javac` wants a compiler. Versions are read from the release file, because
 # asking java itself takes longer than all the rest of this.
 
@@ -34,6 +35,8 @@ jdk_on_path() {
 find_jdk() {
   for candidate in "${JAVA_HOME:-}" "$(jdk_on_path)" \
     /usr/lib/jvm/* /opt/java/* /Library/Java/JavaVirtualMachines/*/Contents/Home \
+    /opt/homebrew/opt/openjdk*/libexec/openjdk.jdk/Contents/Home /usr/local/opt/openjdk*/libexec/openjdk.jdk/Contents/Home \
+    "${HOME:-}"/.jdks/* "${HOME:-}"/.jdks/*/lib/jvm "${HOME:-}"/.jdks/*/Contents/Home \
     "${SDKMAN_DIR:-${HOME:-}/.sdkman}"/candidates/java/*; do
     if [ -n "$candidate" ] && is_new_enough "$candidate" "$1"; then
       JAVA_HOME=$candidate
@@ -42,6 +45,50 @@ find_jdk() {
     fi
   done
   echo "A JDK of version $SIERRA_JDK_VERSION or later is needed, and none was found in JAVA_HOME, on the PATH," >&2
-  echo "in /usr/lib/jvm or in SDKMAN. Install one, for example Eclipse Temurin, or set JAVA_HOME." >&2
+  echo "in /usr/lib/jvm, ~/.jdks or SDKMAN. This installs one where it is found:" >&2
+  printf '\n    %s\n\n' "$(line_that_installs)" >&2
   return 1
+}
+
+has_command() { command -v "$1" >/dev/null; }
+
+# Prints the command that installs a JDK on this system.
+line_that_installs() {
+  version=$SIERRA_JDK_VERSION
+  sudo="sudo "
+  [ "$(id -u)" != 0 ] || sudo=
+  for conda in micromamba mamba conda ''; do
+    ! has_command "$conda" || break
+  done
+  if has_command apt-cache && apt-cache show "openjdk-$version-jdk-headless" >/dev/null 2>&1; then
+    echo "${sudo}apt install openjdk-$version-jdk-headless"
+  elif has_command dnf; then
+    echo "${sudo}dnf install java-$version-openjdk-devel"
+  elif has_command apk; then
+    echo "${sudo}apk add openjdk$version-jdk"
+  elif has_command pacman; then
+    echo "${sudo}pacman -S jdk-openjdk"
+  elif [ -n "$conda" ]; then
+    echo "$conda create -y -p ~/.jdks/$version -c conda-forge openjdk=$version"
+  elif [ "$(uname -s)" = Darwin ] && has_command brew; then
+    echo "brew install openjdk"
+  else
+    platform=$(uname -sm | sed 's/Linux /linux\//; s/Darwin /mac\//; s/x86_64/x64/; s/arm64/aarch64/')
+    echo "mkdir -p ~/.jdks && curl -fL" \
+      "https://api.adoptium.net/v3/binary/latest/$version/ga/$platform/jdk/hotspot/normal/eclipse | tar -xz -C ~/.jdks"
+  fi
+}
+
+# Sets JAVA_HOME to the Java in directory $1, which has come with the program. Fails with a message on a
+# system that it is not made for, where the shell would only say that a file is not found.
+use_own_java() {
+  processor=$(sed -n 's/^OS_ARCH="\(.*\)"/\1/p' "$1/release")
+  loader=/lib64/ld-linux-x86-64.so.2
+  [ "$processor" = x86_64 ] || loader=/lib/ld-linux-$processor.so.1
+  if [ "$(uname -sm)" != "Linux $processor" ] || [ ! -e "$loader" ]; then
+    echo "sierradb: the Java in this archive is for Linux with glibc on $processor; here, take the archive without Java" >&2
+    return 1
+  fi
+  JAVA_HOME=$1
+  export JAVA_HOME
 }

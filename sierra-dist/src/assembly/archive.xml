@@ -13,13 +13,16 @@
       <outputDirectory/>
       <includes>
         <include>README.md</include>
+        <include>CHANGELOG.md</include>
         <include>LICENSE</include>
         <include>config/*</include>
         <include>docs/*.md</include>
+        <include>docs/*.png</include>
         <include>deploy/**</include>
         <include>bin/find-jdk.sh</include>
         <include>bin/class-archive.sh</include>
         <include>bin/jvm.sh</include>
+        <include>bin/memory.sh</include>
         <include>bin/jvm.options</include>
       </includes>
       <fileMode>0644</fileMode>

@@ -34,6 +34,7 @@ final class LauncherScriptTest {
                     "find-jdk.sh",
                     "class-archive.sh",
                     "jvm.sh",
+                    "memory.sh",
                     "jvm.options");
 
     @TempDir Path root;
@@ -193,6 +194,38 @@ final class LauncherScriptTest {
 
         assertThat(archive()).isEmptyFile();
         assertThat(run(project.resolve("bin/sierradb")).out).doesNotContain("SharedArchiveFile");
+    }
+
+    @Test
+    void version_returnsWhenTheArchiveOfClassesIsThere() throws Exception {
+        build();
+        Files.delete(archive());
+        executable(
+                java.resolve("bin/java"),
+                """
+                #!/bin/sh
+                for flag; do
+                  case $flag in -XX:ArchiveClassesAtExit=*) sleep 1; echo classes >"${flag#*=}" ;; esac
+                done
+                """);
+
+        run(project.resolve("bin/sierradb"), "--version");
+
+        assertThat(archive()).hasContent("classes");
+    }
+
+    @Test
+    void ownJavaOfAnotherSystem_isRefusedInOneLine() throws Exception {
+        build();
+        Files.writeString(jdk("my project/java", "25").resolve("release"), "OS_ARCH=\"vax\"\n");
+
+        assertThat(run(project.resolve("bin/sierradb")))
+                .isEqualTo(
+                        new Run(
+                                1,
+                                "",
+                                "sierradb: the Java in this archive is for Linux with glibc on vax;"
+                                        + " here, take the archive without Java\n"));
     }
 
     /** The first start makes the archive in the background. */

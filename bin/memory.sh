@@ -1,0 +1,60 @@
+# Sizes the heap by the memory that there is; for sourcing by POSIX shells.
+#
+# The JVM could do that, too, but with too little memory it is killed before it can say so.
+
+SIERRA_MOST_HEAP_MB=512 # as in jvm.options
+SIERRA_LEAST_HEAP_MB=48
+SIERRA_LEAST_MEMORY_MB=384
+
+# Lowers memory_mb to the limit in the file $3 of the control group $2 below $1, and of those above it.
+# A container sees its own group at the top, whatever the group is called outside.
+heed_control_group() {
+  group=${2%/}
+  while :; do
+    limit=
+    [ ! -r "$1$group/$3" ] || read -r limit <"$1$group/$3" || true
+    case $limit in
+      '' | *[!0-9]*) ;;
+      *) [ $((limit >> 20)) -ge "$memory_mb" ] || memory_mb=$((limit >> 20)) ;;
+    esac
+    case $group in
+      */*) group=${group%/*} ;;
+      *) return 0 ;;
+    esac
+  done
+}
+
+# Sets memory_mb to what this process may use, on the system whose /proc and /sys are below $1. Fails
+# where that is not known.
+find_memory() {
+  [ -r "$1/proc/meminfo" ] && read -r name kilobytes _ <"$1/proc/meminfo" && [ "$name" = MemTotal: ] || return 1
+  memory_mb=$((kilobytes >> 10))
+  [ -r "$1/proc/self/cgroup" ] || return 0
+  while IFS=: read -r _ controllers path; do
+    case ,$controllers, in
+      ,,) heed_control_group "$1/sys/fs/cgroup" "$path" memory.max ;;
+      *,memory,*) heed_control_group "$1/sys/fs/cgroup/memory" "$path" memory.limit_in_bytes ;;
+    esac
+  done <"$1/proc/self/cgroup"
+}
+
+# `choose_heap SYSTEM ARGUMENT` sets heap_flags for a run of sierradb with that first argument: a quarter of
+# the memory for a server, an eighth for a command, which may run beside it. Fails with a message if a server
+# has too little.
+choose_heap() {
+  heap_flags=${SIERRA_HEAP:+-Xmx$SIERRA_HEAP}
+  case "$heap_flags ${SIERRA_JAVA_OPTS:-}" in *-Xmx*) return 0 ;; esac
+  find_memory "$1" || return 0
+  case $2 in
+    [!-]* | --help | -h | --version | -V) heap_mb=$((memory_mb / 8)) ;;
+    *)
+      if [ "$memory_mb" -lt "$SIERRA_LEAST_MEMORY_MB" ]; then
+        echo "sierradb: a server needs $SIERRA_LEAST_MEMORY_MB MB of memory or more, and may use $memory_mb MB here" >&2
+        return 1
+      fi
+      heap_mb=$((memory_mb / 4))
+      ;;
+  esac
+  [ "$heap_mb" -ge "$SIERRA_LEAST_HEAP_MB" ] || heap_mb=$SIERRA_LEAST_HEAP_MB
+  [ "$heap_mb" -ge "$SIERRA_MOST_HEAP_MB" ] || heap_flags="-Xms32m -Xmx${heap_mb}m"
+}
