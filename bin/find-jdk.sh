@@ -15,8 +15,8 @@ java_version() {
 }
 
 is_new_enough() {
-  version=$(java_version "$1" "$2")
-  [ -n "$version" ] && [ "$version" -ge "$SIERRA_JDK_VERSION" ]
+  jdk_version=$(java_version "$1" "$2")
+  [ -n "$jdk_version" ] && [ "$jdk_version" -ge "$SIERRA_JDK_VERSION" ]
 }
 
 # Prints the JDK that the java on the PATH belongs to, through symlinks.
@@ -54,28 +54,28 @@ has_command() { command -v "$1" >/dev/null; }
 
 # Prints the command that installs a JDK on this system.
 line_that_installs() {
-  version=$SIERRA_JDK_VERSION
+  jdk_version=$SIERRA_JDK_VERSION
   sudo="sudo "
   [ "$(id -u)" != 0 ] || sudo=
   for conda in micromamba mamba conda ''; do
     ! has_command "$conda" || break
   done
-  if has_command apt-cache && apt-cache show "openjdk-$version-jdk-headless" >/dev/null 2>&1; then
-    echo "${sudo}apt install openjdk-$version-jdk-headless"
+  if has_command apt-cache && apt-cache show "openjdk-$jdk_version-jdk-headless" >/dev/null 2>&1; then
+    echo "${sudo}apt install openjdk-$jdk_version-jdk-headless"
   elif has_command dnf; then
-    echo "${sudo}dnf install java-$version-openjdk-devel"
+    echo "${sudo}dnf install java-$jdk_version-openjdk-devel"
   elif has_command apk; then
-    echo "${sudo}apk add openjdk$version-jdk"
+    echo "${sudo}apk add openjdk$jdk_version-jdk"
   elif has_command pacman; then
     echo "${sudo}pacman -S jdk-openjdk"
   elif [ -n "$conda" ]; then
-    echo "$conda create -y -p ~/.jdks/$version -c conda-forge openjdk=$version"
+    echo "$conda create -y -p ~/.jdks/$jdk_version -c conda-forge openjdk=$jdk_version"
   elif [ "$(uname -s)" = Darwin ] && has_command brew; then
     echo "brew install openjdk"
   else
     platform=$(uname -sm | sed 's/Linux /linux\//; s/Darwin /mac\//; s/x86_64/x64/; s/arm64/aarch64/')
     echo "mkdir -p ~/.jdks && curl -fL" \
-      "https://api.adoptium.net/v3/binary/latest/$version/ga/$platform/jdk/hotspot/normal/eclipse | tar -xz -C ~/.jdks"
+      "https://api.adoptium.net/v3/binary/latest/$jdk_version/ga/$platform/jdk/hotspot/normal/eclipse | tar -xz -C ~/.jdks"
   fi
 }
 

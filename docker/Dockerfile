@@ -8,24 +8,22 @@ ARG RUNTIME_IMAGE=debian:bookworm-slim
 FROM ${JDK_IMAGE} AS build
 WORKDIR /build
 COPY . .
-# Tests bring the archive that they have built. Any other build makes one, as .dockerignore leaves target out.
-RUN [ -f target/sierradb-*.tar.gz ] || ./mvnw -Dquick -pl sierra-dist -am package
+# docker/build-image brings an archive. Any other build makes one, as .dockerignore leaves target out; what Maven
+# downloads for that is kept from one build to the next.
+RUN --mount=type=cache,target=/root/.m2 \
+    [ -f target/sierradb-*.tar.gz ] || ./mvnw -Dquick -pl sierra-dist -am package
 
-# Of the JDK only the modules that the jars ask for, and beyond these the ones that are looked up at run
-# time: DNS, zip files and what jcmd needs to look into a process. The JVM's own archive of classes has to
-# be of the kind that ZGC takes, which has no compressed pointers.
 RUN mkdir /sierradb \
  && tar -xzf target/sierradb-*.tar.gz --strip-components 1 -C /sierradb \
- && cd /sierradb \
- && rm -rf config deploy docs README.md \
- && modules=$(jdeps --print-module-deps --ignore-missing-deps --multi-release 25 sierra-server.jar lib/*.jar) \
- && jlink --add-modules "$modules,jdk.jcmd,jdk.jfr,jdk.management.agent,jdk.naming.dns,jdk.zipfs" \
-      --no-header-files --no-man-pages --compress zip-6 --output /jre \
- && /jre/bin/java -Xshare:dump -XX:-UseCompressedOops -XX:+UseCompactObjectHeaders > /dev/null
+ && rm -rf /sierradb/config /sierradb/deploy /sierradb/docs /sierradb/*.md \
+ && sierra-dist/link-java /sierradb /jre \
+ && . /sierradb/bin/class-archive.sh \
+ && make_base_archive /jre > /dev/null
 
 FROM ${RUNTIME_IMAGE}
+# The fixed date gives the same /etc/shadow on every day.
 RUN groupadd --system --gid 999 sierradb \
- && useradd --system --uid 999 --gid sierradb --home-dir /app --shell /usr/sbin/nologin sierradb \
+ && SOURCE_DATE_EPOCH=1767225600 useradd --system --uid 999 --gid sierradb --home-dir /app --shell /usr/sbin/nologin sierradb \
  && install -d -o sierradb -g sierradb /app /app/data
 COPY --from=build /jre /opt/java
 COPY --from=build /sierradb /opt/sierradb
@@ -42,10 +40,12 @@ ENV JAVA_HOME=/opt/java \
     SIERRA_DIR=/app/data \
     SIERRA_NETWORK_CLIENT_ADDRESS=0.0.0.0:9090 \
     SIERRA_ACCESS_PROTECTED_MODE=false
-# The first start makes the archive of classes. Here and not in the build, since it fits only the JVM and the
+# --version makes the archive of classes. Here and not in the build, since it fits only the JVM and the
 # files that it was made with.
 RUN ln -s entrypoint.sh /usr/local/bin/sierradb \
- && /opt/sierradb/bin/sierradb --version
+ && /opt/sierradb/bin/sierradb --version \
+ && test -s /opt/sierradb/sierra-server.jsa \
+ && rm -rf /tmp/hsperfdata_root
 WORKDIR /app
 EXPOSE 9090
 STOPSIGNAL SIGTERM

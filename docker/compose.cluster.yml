@@ -7,9 +7,7 @@
 
 x-node: &node
   image: sierradb
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
+  pull_policy: never
   restart: unless-stopped
   # A node hands over what it leads, connections get five seconds to end; then everything is synced.
   stop_grace_period: 30s
@@ -22,6 +20,10 @@ x-cluster: &cluster
 services:
   node-0:
     <<: *node
+    # Only this one builds the image: Docker refuses one name from several builds.
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     hostname: node-0
     environment:
       <<: *cluster

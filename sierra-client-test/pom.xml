@@ -6,10 +6,11 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>sierra-client-test</artifactId>
   <name>SierraDB client, for tests</name>
+  <description>Scenarios for the rules of an application, and a store in memory.</description>
 
   <properties>
     <!-- Programs that use this module may be on Java 17. -->

@@ -6,10 +6,11 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>sierra-client</artifactId>
   <name>SierraDB client</name>
+  <description>A client with typed events, commands that are carried out once, subscriptions and read models.</description>
 
   <properties>
     <!-- Programs that use this module may be on Java 17. -->

@@ -6,10 +6,11 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>sierra-cluster</artifactId>
   <name>SierraDB partitions and replication</name>
+  <description>Partitions and their replication by quorum.</description>
 
   <dependencies>
     <dependency>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>sierra-dist</artifactId>
   <packaging>pom</packaging>
@@ -14,6 +14,7 @@
   <description>What is installed: an archive for any system and a Debian package.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <packages.directory>${project.basedir}/../target</packages.directory>
     <archive.name>sierradb-${project.version}</archive.name>
     <archive.file>${packages.directory}/${archive.name}.tar.gz</archive.file>
@@ -34,6 +35,40 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <execution>
+            <!-- Debian wants the publisher's name in it, and wants it packed. -->
+            <id>debian-changelog</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <exportAntProperties>true</exportAntProperties>
+              <target>
+                <property file="publisher.properties" prefix="publisher"/>
+                <!-- 1.0.0~rc1 comes before 1.0.0; a hyphen would begin Debian's own revision. -->
+                <loadresource property="debian.version">
+                  <string value="${project.version}"/>
+                  <filterchain>
+                    <replacestring from="-" to="~"/>
+                  </filterchain>
+                </loadresource>
+                <copy file="src/debian/changelog" todir="${project.build.directory}" overwrite="true">
+                  <filterchain>
+                    <expandproperties/>
+                  </filterchain>
+                </copy>
+                <gzip src="${project.build.directory}/changelog" destfile="${project.build.directory}/changelog.gz"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
@@ -110,7 +145,7 @@
                 <data>
                   <type>archive</type>
                   <src>${archive.file}</src>
-                  <includes>*/README.md,*/docs/**,*/config/**,*/deploy/**</includes>
+                  <includes>*/README.md,*/CHANGELOG.md,*/docs/**,*/config/**,*/deploy/**</includes>
                   <mapper>
                     <type>perm</type>
                     <strip>1</strip>
@@ -120,8 +155,18 @@
                 </data>
                 <data>
                   <type>file</type>
-                  <src>${project.basedir}/../LICENSE</src>
+                  <src>${project.basedir}/src/debian/copyright</src>
                   <dst>/usr/share/doc/sierradb/copyright</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.build.directory}/changelog.gz</src>
+                  <dst>/usr/share/doc/sierradb/changelog.gz</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.basedir}/src/debian/lintian-overrides</src>
+                  <dst>/usr/share/lintian/overrides/sierradb</dst>
                 </data>
                 <data>
                   <type>file</type>

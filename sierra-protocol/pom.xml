@@ -6,10 +6,11 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>sierra-protocol</artifactId>
   <name>SierraDB protocol types</name>
+  <description>Ids, events, versions and replies that the server, the client and the storage engine share.</description>
 
   <properties>
     <!-- Programs that use this module may be on Java 17. -->

@@ -6,10 +6,11 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>sierra-storage</artifactId>
   <name>SierraDB storage engine</name>
+  <description>The event store without a server, for use inside a program.</description>
 
   <dependencies>
     <dependency>

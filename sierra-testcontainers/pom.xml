@@ -6,10 +6,11 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>sierra-testcontainers</artifactId>
   <name>SierraDB in a container, for tests</name>
+  <description>A server of its own for a test, by Testcontainers.</description>
 
   <properties>
     <!-- Programs that use this module may be on Java 17. -->

@@ -75,8 +75,13 @@ class ArchiveTest {
     @Test
     void version_isTheSameEverywhere() throws Exception {
         assertThat(readme())
-                .contains(Installation.ARCHIVE.getFileName().toString())
-                .contains("<version>" + Installation.VERSION + "</version>");
+                .contains(
+                        "sierradb-" + Installation.VERSION + "/bin/sierradb",
+                        "sierradb:" + Installation.VERSION);
+        for (String page : List.of("docs/client.md", "docs/embedded.md")) {
+            assertThat(Files.readString(installation.home().resolve(page)))
+                    .contains("<version>" + Installation.VERSION + "</version>");
+        }
 
         Process process = installation.sierradb(folder, "--version").start();
 

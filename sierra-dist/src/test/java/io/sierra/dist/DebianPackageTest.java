@@ -66,7 +66,10 @@ class DebianPackageTest {
     @Test
     void control_saysVersionAndConfigurationFiles() {
         assertThat(entry(CONTROL, "control").text())
-                .contains("Package: sierradb\n", "Version: " + Installation.VERSION + "\n");
+                .contains(
+                        "Package: sierradb\n",
+                        "Version: " + Installation.VERSION.replace('-', '~') + "\n")
+                .containsPattern("Maintainer: The SierraDB project <\\S+@\\S+>\n");
         assertThat(entry(CONTROL, "conffiles").text().lines())
                 .containsExactlyInAnyOrder("/etc/sierradb/sierra.toml", "/etc/default/sierradb");
         assertThat(List.of("postinst", "prerm", "postrm"))
@@ -115,6 +118,18 @@ class DebianPackageTest {
                                         PosixFilePermissions.toString(
                                                 Files.getPosixFilePermissions(file)))
                                 .isEqualTo("rw-r-----"));
+    }
+
+    @Test
+    void removal_leavesNothingThatAStartHasMade() throws Exception {
+        Path program = Files.createDirectories(system.resolve("usr/share/sierradb"));
+        for (String name : List.of(".preparing", "sierra-server.jsa", "sierra-server.jsa.17")) {
+            Files.createFile(program.resolve(name));
+        }
+
+        run("prerm", "remove");
+
+        assertThat(program).isEmptyDirectory();
     }
 
     /** Runs scripts with the arguments of Debian Policy 6.5 and 6.6. */

@@ -1,5 +1,7 @@
 package io.sierra.testcontainers;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.github.dockerjava.api.DockerClient;
@@ -11,10 +13,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.testcontainers.DockerClientFactory;
-import org.testcontainers.images.builder.ImageFromDockerfile;
 
 /** The image of {@code docker/Dockerfile} with the program from this build. */
 final class BuiltImage {
+    private static final String NAME = "sierradb-test";
     private static final Path DOCKER = Path.of("..", "docker");
     private static final Pattern BASE_IMAGE = Pattern.compile("(?m)^ARG \\w+_IMAGE=(.+)$");
 
@@ -30,13 +32,15 @@ final class BuiltImage {
         for (String image : baseImages()) {
             require(isThere(image), "the engine has no image " + image + " and cannot pull it");
         }
-        return new ImageFromDockerfile("sierradb-test")
-                .withFileFromPath("Dockerfile", DOCKER.resolve("Dockerfile"))
-                .withFileFromPath("docker/entrypoint.sh", DOCKER.resolve("entrypoint.sh"))
-                .withFileFromPath("docker/healthcheck.sh", DOCKER.resolve("healthcheck.sh"))
-                .withFileFromPath("target/" + archive.getFileName(), archive)
-                .withBuildImageCmdModifier(command -> command.withNetworkMode("none"))
-                .get();
+        // Testcontainers would use Docker's old builder, which has no caches.
+        Process build =
+                new ProcessBuilder(
+                                DOCKER.resolve("build-image").toString(), archive.toString(), NAME)
+                        .redirectErrorStream(true)
+                        .start();
+        String output = new String(build.getInputStream().readAllBytes(), UTF_8);
+        assertThat(build.waitFor()).as(output).isZero();
+        return NAME;
     }
 
     /** Whether Testcontainers can run: it needs its own images, which an offline engine lacks. */

@@ -41,10 +41,49 @@ class SierraContainerTest {
             try (SierraContainer second = withData(volume)) {
                 second.start();
                 assertThat(append(second, "UserRenamed", "{\"name\":\"Alice C.\"}")).isEqualTo(2);
+                docker.killContainerCmd(second.getContainerId()).exec();
+            }
+            try (SierraContainer third = withData(volume)) {
+                third.start();
+                assertThat(append(third, "UserRenamed", "{\"name\":\"Alice D.\"}")).isEqualTo(3);
             }
         } finally {
             docker.removeVolumeCmd(volume).exec();
         }
+    }
+
+    @Test
+    void start_hasAnArchiveOfClassesThatFits() {
+        try (SierraContainer container = new SierraContainer(image)) {
+            container.withEnv("SIERRA_JAVA_OPTS", "-Xshare:on -Xlog:class+load").start();
+
+            assertThat(container.getLogs())
+                    .contains("io.sierra.server.SierraServer source: shared objects file (top)");
+        }
+    }
+
+    @Test
+    void heap_isAQuarterOfTheContainersMemory() {
+        try (SierraContainer container = withMemory(384)) {
+            container.start();
+
+            assertThat(container.getLogs()).contains("(SIERRA_HEAP) has " + (96 << 20) + " bytes");
+            assertThat(append(container, "UserRegistered", "{}")).isZero();
+        }
+    }
+
+    @Test
+    void tooLittleMemory_isRefusedInOneLine() throws Exception {
+        Process run =
+                new ProcessBuilder("docker", "run", "--rm", "-m", "64m", image)
+                        .redirectErrorStream(true)
+                        .start();
+
+        assertThat(new String(run.getInputStream().readAllBytes(), UTF_8))
+                .endsWith(
+                        "sierradb: a server needs 384 MB of memory or more, and may use 64 MB"
+                                + " here\n");
+        assertThat(run.waitFor()).isEqualTo(78);
     }
 
     @Test
@@ -60,6 +99,12 @@ class SierraContainerTest {
             assertThat(container.execInContainer("sierradb", "export").getStdout())
                     .contains("UserRegistered");
         }
+    }
+
+    private static SierraContainer withMemory(long mebibytes) {
+        return new SierraContainer(image)
+                .withCreateContainerCmdModifier(
+                        command -> hostConfig(command.getHostConfig()).withMemory(mebibytes << 20));
     }
 
     private static SierraContainer withData(String volume) {

@@ -89,6 +89,9 @@ class ClientManualTest {
         Matcher example = EXAMPLE.matcher(Files.readString(MANUAL));
         int count = 0;
         while (example.find()) {
+            if (example.group(1).contains("void main(")) {
+                continue; // it runs by itself
+            }
             // Replaces the servers of the manual by the one of this test.
             String code =
                     example.group(1)
@@ -102,9 +105,9 @@ class ClientManualTest {
     }
 
     @Test
-    void programInTheReadme_runs(@TempDir Path folder) throws Exception {
-        Matcher program = EXAMPLE.matcher(Files.readString(Path.of("..", "README.md")));
-        while (program.find() && !program.group(1).contains("SierraClient")) {
+    void wholeApplication_runs(@TempDir Path folder) throws Exception {
+        Matcher program = EXAMPLE.matcher(Files.readString(MANUAL));
+        while (program.find() && !program.group(1).contains("void main(")) {
             // The example is about something else.
         }
         try (MemoryServer server = new MemoryServer()) {

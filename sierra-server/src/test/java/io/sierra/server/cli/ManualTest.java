@@ -136,6 +136,7 @@ class ManualTest {
             return Stream.concat(
                             Stream.of(
                                             "README.md",
+                                            "CHANGELOG.md",
                                             "docker/README.md",
                                             "deploy/kubernetes/README.md")
                                     .map(ROOT::resolve),

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands in the README work. */
+/** Commands in the README work, and so does the program with a store inside. */
 class ReadmeTest {
     private static final Path README = Path.of("..", "README.md");
     private static final Pattern PROMPT =
@@ -74,7 +74,8 @@ class ReadmeTest {
 
     @Test
     void theJavaProgramWorks(@TempDir Path directory) throws Exception {
-        Matcher program = JAVA_PROGRAM.matcher(Files.readString(README));
+        Matcher program =
+                JAVA_PROGRAM.matcher(Files.readString(Path.of("..", "docs", "embedded.md")));
         assertThat(program.find()).isTrue();
         Path folder = Files.createDirectories(directory.resolve("com/example"));
         Path source = Files.writeString(folder.resolve("Orders.java"), program.group(1));

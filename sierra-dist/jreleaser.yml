@@ -1,0 +1,48 @@
+# How a release is published. bin/release has made, tested, signed and tagged everything by then, and
+# publisher.sh fills in the words between @.
+
+project:
+  name: sierradb
+  description: A clustered event store that speaks the Redis protocol.
+  license: Apache-2.0
+  copyright: The SierraDB project
+  authors: [The SierraDB project]
+  languages:
+    java:
+      groupId: "@group@"
+
+release:
+  github:
+    host: "@host@"
+    apiEndpoint: "@api@"
+    owner: "@owner@"
+    name: "@name@"
+    tagName: "v{{projectVersion}}"
+    releaseName: "SierraDB {{projectVersion}}"
+    skipTag: true
+    checksums: false
+    prerelease:
+      pattern: ".*-.*"
+    changelog:
+      external: "@folder@/NOTES.md"
+
+files:
+  globs:
+    - directory: "@folder@"
+      pattern: "sierradb*"
+    - directory: "@folder@"
+      pattern: "SHA256SUMS*"
+
+deploy:
+  maven:
+    mavenCentral:
+      central:
+        active: ALWAYS
+        namespace: "@group@"
+        stagingRepositories: ["@folder@/maven"]
+        applyMavenCentralRules: false
+        sign: false
+        verifyPom: false
+        checksums: true
+        sourceJar: true
+        javadocJar: true
