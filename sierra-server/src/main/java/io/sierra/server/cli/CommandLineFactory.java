@@ -7,8 +7,10 @@ import io.sierra.server.cli.tool.ToolCommand;
 import io.sierra.server.cli.tool.Version;
 import io.sierra.server.cli.transfer.TransferCommands;
 import io.sierra.server.config.Host;
+import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -20,6 +22,8 @@ import picocli.CommandLine.ParseResult;
 final class CommandLineFactory {
     /** Width in columns. */
     private static final int HELP_WIDTH = 100;
+
+    private static final Set<String> PASSED_ON = Set.of("--dir", "--config");
 
     private CommandLineFactory() {}
 
@@ -35,6 +39,7 @@ final class CommandLineFactory {
         commandLine.setExecutionStrategy(parsed -> {
             if (parsed.hasSubcommand()) {
                 Logging.useStandardError();
+                passFlagsOn(parsed);
             }
             return new CommandLine.RunLast().execute(parsed);
         });
@@ -52,6 +57,30 @@ final class CommandLineFactory {
             return CommandLine.ExitCode.USAGE;
         });
         return commandLine;
+    }
+
+    /**
+     * Gives a subcommand the {@code --dir} and {@code --config} that stand before it, or it would
+     * work on another store. The server's other flags mean nothing to it.
+     */
+    private static void passFlagsOn(ParseResult parsed) {
+        CommandLine command = parsed.asCommandLineList().getLast();
+        for (OptionSpec flag : parsed.matchedOptions()) {
+            String name = flag.longestName();
+            OptionSpec own = command.getCommandSpec().findOption(name);
+            if (flag.type() != String.class) {
+                continue; // --help and --version
+            }
+            if (own == null || !PASSED_ON.contains(name)) {
+                command.getErr()
+                        .printf(
+                                "sierradb: %s before %s is ignored: it is a flag of the server%n",
+                                name, command.getCommandName());
+            } else if (!command.getParseResult().hasMatchedOption(own)) {
+                String value = flag.getValue();
+                own.setValue(own.type() == Path.class ? Path.of(value) : value);
+            }
+        }
     }
 
     /** Command that picocli calls to start a server; its spec knows what picocli has read. */
@@ -86,7 +115,8 @@ final class CommandLineFactory {
                         "by a variable like SIERRA_SYNC_POLICY, or some of them by a flag; the"
                                 + " later one wins.",
                         "Exit codes: 0 stopped by SIGINT or SIGTERM, 1 it could not start, 2 wrong"
-                                + " usage.");
+                                + " usage,",
+                        "78 too little memory.");
         for (ServerFlag flag : ServerFlag.values()) {
             spec.addOption(
                     OptionSpec.builder(flag.names().toArray(String[]::new))

@@ -72,6 +72,35 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
+    void flagsBeforeTheCommand_nameItsStore() throws IOException {
+        Path settings =
+                Files.writeString(
+                        home.resolve("other.toml"), "dir = '" + filled.directory() + "'\n");
+        CommandRun expected = run("--json");
+
+        assertThat(CommandRun.of(home, "--dir", filled.directory(), "stats", "--json"))
+                .isEqualTo(expected);
+        assertThat(CommandRun.of(home, "-c", settings.toString(), "stats", "--json"))
+                .isEqualTo(expected);
+        assertThat(
+                        CommandRun.of(
+                                home,
+                                "-d",
+                                "elsewhere",
+                                "stats",
+                                "--json",
+                                "-d",
+                                filled.directory()))
+                .isEqualTo(expected);
+        assertThat(
+                        CommandRun.of(home, "-d", filled.directory(), "--node-count", "3", "stats")
+                                .err())
+                .isEqualTo(
+                        "sierradb: --node-count before stats is ignored: it is a flag of the"
+                                + " server\n");
+    }
+
+    @Test
     void counts_areWhatWasAppended() throws IOException {
         assertCountsAreRight(json("--top", "1000"));
     }
