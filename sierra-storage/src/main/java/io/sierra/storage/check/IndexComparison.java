@@ -95,7 +95,7 @@ final class IndexComparison implements AutoCloseable {
     }
 
     /** Begins the index of a segment's frames, and ends that of the segment before. */
-    ScannedIndex begin(int segment) throws IOException {
+    ScannedIndex begin(int segment) {
         if (scanned != null) {
             scanned.close();
         }
@@ -133,7 +133,6 @@ final class IndexComparison implements AutoCloseable {
         }
         if (!isSource && !runs.standFor(segment)) {
             Device device = scratch.device();
-
             check.writeSegment(device, index, dataEnd);
             sources.add(device, segment);
         }
@@ -400,7 +399,7 @@ final class IndexComparison implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         sources.close();
         if (scanned != null) {
             scanned.close();

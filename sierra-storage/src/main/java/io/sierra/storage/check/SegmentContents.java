@@ -32,14 +32,14 @@ final class SegmentContents implements EventSink {
             case Event event -> add(event);
             case Loss loss -> {
                 lostEvents += loss.endSequence() - loss.firstSequence();
-                IndexCheck.add(index.next(), loss);
+                IndexCheck.add(index.withRoom(), loss);
             }
         }
     }
 
     private void add(Event event) {
         events++;
-        long expected = IndexCheck.add(index.next(), event);
+        long expected = IndexCheck.add(index.withRoom(), event);
         if (expected == IndexCheck.FITS) {
             return;
         }

@@ -86,13 +86,18 @@ public final class IndexCheck {
         }
     }
 
-    /** Compares the files of a sealed segment, byte by byte, with an index of its frames. */
+    /**
+     * Compares the files of a sealed segment with an index in memory.
+     *
+     * @deprecated that of a long segment does not fit there: use a {@link ScannedIndex}
+     */
+    @Deprecated
     public List<Problem> compareSegment(OpenIndex index, long dataLengthBytes) throws IOException {
         return compareSegment(
                 index.segmentNumber(), id -> comparing(_ -> {}).write(id, index, dataLengthBytes));
     }
 
-    /** Does the same with an index that may be too large for the heap. */
+    /** Compares the files of a sealed segment, byte by byte, with an index of its frames. */
     public List<Problem> compareSegment(ScannedIndex index, long dataLengthBytes)
             throws IOException {
         return compareSegment(
@@ -107,7 +112,12 @@ public final class IndexCheck {
         return problems;
     }
 
-    /** Writes the index of a segment to another device, which has its directory. */
+    /**
+     * Writes an index in memory to another device, which has its directory.
+     *
+     * @deprecated that of a long segment does not fit there: use a {@link ScannedIndex}
+     */
+    @Deprecated
     public void writeSegment(Device target, OpenIndex index, long dataLengthBytes)
             throws IOException {
         for (IndexKind kind : IndexKind.values()) {
@@ -116,7 +126,7 @@ public final class IndexCheck {
         }
     }
 
-    /** Does the same with an index that may be too large for the heap, and makes the directory. */
+    /** Writes the index of a segment to another device. */
     public void writeSegment(Device target, ScannedIndex index, long dataLengthBytes)
             throws IOException {
         int segment = index.segmentNumber();

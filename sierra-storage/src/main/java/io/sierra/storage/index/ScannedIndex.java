@@ -52,11 +52,11 @@ public final class ScannedIndex implements AutoCloseable {
     }
 
     /**
-     * The index that takes the next item.
+     * The index in memory, which is a new one if the last has grown too large.
      *
-     * @throws UncheckedIOException if the scratch directory does not take the one before
+     * @throws UncheckedIOException if the scratch directory does not take the last one
      */
-    public OpenIndex next() {
+    public OpenIndex withRoom() {
         try {
             if (rest.memoryBytes() > heapBytes) writePart();
             return rest;
@@ -75,6 +75,16 @@ public final class ScannedIndex implements AutoCloseable {
         }
         parts.add(mapped.map(device, range, parts.size()));
         rest = new OpenIndex(segment);
+        for (IndexFile file : parts.getLast().values()) unlink(device, file);
+    }
+
+    /** Deletes the name of a mapped file, so that its room is free when the process is killed. */
+    private static void unlink(Device device, IndexFile file) {
+        try {
+            device.delete(file.header().id().path());
+        } catch (IOException _) {
+            // Windows refuses; it goes with the scratch directory then
+        }
     }
 
     EventCursor events() {
@@ -114,12 +124,8 @@ public final class ScannedIndex implements AutoCloseable {
         return parts.stream().map(part -> part.get(kind)).toList();
     }
 
-    /** Deletes its files. */
     @Override
-    public void close() throws IOException {
+    public void close() {
         mapped.close();
-        for (Map<IndexKind, IndexFile> part : parts) {
-            for (IndexFile file : part.values()) scratch.device().delete(file.header().id().path());
-        }
     }
 }

@@ -67,7 +67,7 @@ public final class StreamCounts implements AutoCloseable {
 
     /** Takes the events of the open segment, which has no index file. */
     public EventSink openSegment() {
-        return item -> open.next().accept(item);
+        return item -> open.withRoom().accept(item);
     }
 
     /** Sealed segments that have no index yet, or a bad one: their events are not counted. */
@@ -161,8 +161,9 @@ public final class StreamCounts implements AutoCloseable {
         tables.forEach(SealedTable::discard);
         tables.clear();
         mappings.close();
-        try (scratch) {
-            open.close();
+        open.close();
+        try {
+            scratch.close();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Temporary directory for the indexes that a check has to make; most checks need none. */
+/** Temporary directory for indexes that a command makes of frames; made when it is needed. */
 public final class Scratch implements AutoCloseable {
     private @Nullable Path directory;
     private @Nullable Device device;
@@ -17,7 +17,7 @@ public final class Scratch implements AutoCloseable {
     public synchronized Device device() throws IOException {
         Device created = device;
         if (created == null) {
-            directory = Files.createTempDirectory("sierradb-verify");
+            directory = Files.createTempDirectory("sierradb-index");
             created = FileDevice.open(directory);
             device = created;
         }

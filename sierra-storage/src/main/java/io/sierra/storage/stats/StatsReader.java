@@ -17,6 +17,7 @@ import io.sierra.storage.stats.StoreStats.BucketStats;
 import io.sierra.storage.stats.StoreStats.PartitionStats;
 import io.sierra.storage.stats.StoreStats.StreamStats;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
 
 /**
  * Gathers {@link StoreStats}. Reads only heads and indexes of sealed segments, and all of the open
- * one; memory grows with the open segment and not with the number of streams.
+ * one. Memory is bounded.
  */
 public final class StatsReader {
     private static final String STREAM_INDEX_SUFFIX = ".sidx";
@@ -126,6 +127,8 @@ public final class StatsReader {
                             store.lengthOf(store.runFiles(bucketId)),
                             store.lengthOf(store.spare(bucketId).stream().toList()),
                             counts.withoutIndex()));
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 
