@@ -15,8 +15,8 @@ make_class_archive() {
   training=$(mktemp -d) || return 0
   # Without the user's flags, since another collector would keep it from being made. ErrorFile: a JVM
   # that crashes would leave its report where the caller stands. Of one that did not end in order the
-  # archive may not be whole.
-  if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' nice "$1" "@$2" \
+  # archive may not be whole. The heap is small, since a server may be starting beside it.
+  if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' nice "$1" "@$2" -Xms32m -Xmx96m \
     "-XX:ArchiveClassesAtExit=$4.$$" "-XX:ErrorFile=$training/error" -Xlog:disable \
     -cp "$3" io.sierra.server.cli.TrainingRun "$training/db" >"$training/log" 2>&1 && [ -f "$4.$$" ]; then
     mv "$4.$$" "$4"

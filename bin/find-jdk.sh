@@ -1,10 +1,9 @@
 # Sets JAVA_HOME to a JDK that is new enough; for sourcing by POSIX shells.
 #
-# find_jdk looks in JAVA_HOME, at the java on the PATH, in the usual directories and in SDKMAN, and
-# returns 1 with the line that installs one if there is none.
-# `find_jdk java` is content with something that runs
-# programs, `find_jdk javac` wants a compiler. Versions are read from the release file, because
-# asking java itself takes longer than all the rest of this.
+# find_jdk looks in JAVA_HOME, at the java on the PATH, in the usual directories and in SDKMAN. If there is
+# none, it prints the line that installs one and returns 1. `find_jdk java` is content with something that runs
+# programs, `find_jdk javac` wants a compiler. Versions are read from the release file, because asking java
+# itself takes longer than all the rest of this.
 
 SIERRA_JDK_VERSION=25
 
@@ -47,6 +46,7 @@ find_jdk() {
   echo "A JDK of version $SIERRA_JDK_VERSION or later is needed, and none was found in JAVA_HOME, on the PATH," >&2
   echo "in /usr/lib/jvm, ~/.jdks or SDKMAN. This installs one where it is found:" >&2
   printf '\n    %s\n\n' "$(line_that_installs)" >&2
+  [ "$1" != java ] || echo "For Linux, a release also has archives with a Java of their own." >&2
   return 1
 }
 

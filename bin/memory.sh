@@ -38,23 +38,34 @@ find_memory() {
   done <"$1/proc/self/cgroup"
 }
 
-# `choose_heap SYSTEM ARGUMENT` sets heap_flags for a run of sierradb with that first argument: a quarter of
+# Whether these arguments of sierradb start a server. Each flag of a server has a value.
+is_server() {
+  while [ $# -gt 0 ]; do
+    case $1 in
+      [!-]* | --help | -h | --version | -V) return 1 ;;
+      -*=* | -[!-]?*) ;;
+      *) [ $# = 1 ] || shift ;;
+    esac
+    shift
+  done
+}
+
+# `choose_heap SYSTEM ARGUMENTS...` sets heap_flags for a run of sierradb with these arguments: a quarter of
 # the memory for a server, an eighth for a command, which may run beside it. Fails with a message if a server
 # has too little.
 choose_heap() {
   heap_flags=${SIERRA_HEAP:+-Xmx$SIERRA_HEAP}
-  case "$heap_flags ${SIERRA_JAVA_OPTS:-}" in *-Xmx*) return 0 ;; esac
+  case "$heap_flags ${SIERRA_JAVA_OPTS:-}" in *-Xm[sx]*) return 0 ;; esac
   find_memory "$1" || return 0
-  case $2 in
-    [!-]* | --help | -h | --version | -V) heap_mb=$((memory_mb / 8)) ;;
-    *)
-      if [ "$memory_mb" -lt "$SIERRA_LEAST_MEMORY_MB" ]; then
-        echo "sierradb: a server needs $SIERRA_LEAST_MEMORY_MB MB of memory or more, and may use $memory_mb MB here" >&2
-        return 1
-      fi
-      heap_mb=$((memory_mb / 4))
-      ;;
-  esac
+  shift
+  if ! is_server "$@"; then
+    heap_mb=$((memory_mb / 8))
+  elif [ "$memory_mb" -ge "$SIERRA_LEAST_MEMORY_MB" ]; then
+    heap_mb=$((memory_mb / 4))
+  else
+    echo "sierradb: a server needs $SIERRA_LEAST_MEMORY_MB MB of memory or more, and may use $memory_mb MB here" >&2
+    return 1
+  fi
   [ "$heap_mb" -ge "$SIERRA_LEAST_HEAP_MB" ] || heap_mb=$SIERRA_LEAST_HEAP_MB
   [ "$heap_mb" -ge "$SIERRA_MOST_HEAP_MB" ] || heap_flags="-Xms32m -Xmx${heap_mb}m"
 }

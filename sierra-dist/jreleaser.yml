@@ -21,6 +21,9 @@ release:
     releaseName: "SierraDB {{projectVersion}}"
     skipTag: true
     checksums: false
+    update:
+      enabled: true
+      sections: [ASSETS]
     prerelease:
       pattern: ".*-.*"
     changelog:

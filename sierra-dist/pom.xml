@@ -145,7 +145,7 @@
                 <data>
                   <type>archive</type>
                   <src>${archive.file}</src>
-                  <includes>*/README.md,*/CHANGELOG.md,*/docs/**,*/config/**,*/deploy/**</includes>
+                  <includes>*/README.md,*/CHANGELOG.md,*/docs/**,*/docker/**,*/config/**,*/deploy/**</includes>
                   <mapper>
                     <type>perm</type>
                     <strip>1</strip>

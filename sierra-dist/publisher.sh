@@ -13,6 +13,8 @@ read_publisher() { # root of the project
   done
   [[ ${publisher[source]} =~ ^https://[^/]+/[^/]+/[^/]+$ && ${publisher[source]} != *.git ]] \
     || refuse "sierra-dist/publisher.properties: expected https://HOST/OWNER/NAME for source, got '${publisher[source]}'"
+  [[ ${publisher[image]} =~ ^[^/]+[.:][^/]+/ ]] \
+    || refuse "sierra-dist/publisher.properties: expected REGISTRY/NAME for image, got '${publisher[image]}'"
 }
 
 # Writes the values into the checkout in the current directory. Java's packages keep their names.

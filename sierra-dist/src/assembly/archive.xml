@@ -18,6 +18,8 @@
         <include>config/*</include>
         <include>docs/*.md</include>
         <include>docs/*.png</include>
+        <include>docs/examples/*</include>
+        <include>docker/README.md</include>
         <include>deploy/**</include>
         <include>bin/find-jdk.sh</include>
         <include>bin/class-archive.sh</include>
@@ -25,6 +27,10 @@
         <include>bin/memory.sh</include>
         <include>bin/jvm.options</include>
       </includes>
+      <excludes>
+        <!-- What running the examples leaves. -->
+        <exclude>docs/examples/package*.json</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

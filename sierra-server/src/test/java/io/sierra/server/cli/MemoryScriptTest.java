@@ -25,6 +25,8 @@ final class MemoryScriptTest {
         "1000, '', -Xms32m -Xmx250m",
         "384, --dir, -Xms32m -Xmx96m",
         "16000, import, ''",
+        "1000, --dir verify, -Xms32m -Xmx250m",
+        "1000, --dir data --log=debug verify, -Xms32m -Xmx125m",
         "1000, import, -Xms32m -Xmx125m",
         "200, cluster, -Xms32m -Xmx48m",
         "200, --version, -Xms32m -Xmx48m"
@@ -67,6 +69,7 @@ final class MemoryScriptTest {
                                 + " here\n");
         assertThat(heapFor("", Map.of("SIERRA_HEAP", "64m"))).isEqualTo("-Xmx64m");
         assertThat(heapFor("", Map.of("SIERRA_JAVA_OPTS", "-Da=b -Xmx64m"))).isEmpty();
+        assertThat(heapFor("", Map.of("SIERRA_JAVA_OPTS", "-Xms256m"))).isEmpty();
     }
 
     @Test
@@ -85,7 +88,7 @@ final class MemoryScriptTest {
     }
 
     private String heapFor(String argument, Map<String, String> variables) throws IOException {
-        String script = ". ../bin/memory.sh; choose_heap \"$1\" \"$2\"; printf %s \"$heap_flags\"";
+        String script = ". ../bin/memory.sh; choose_heap \"$1\" $2; printf %s \"$heap_flags\"";
         ProcessBuilder builder =
                 new ProcessBuilder("sh", "-euc", script, "sh", system.toString(), argument);
         builder.environment().keySet().removeIf(name -> name.startsWith("SIERRA_"));
