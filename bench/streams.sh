@@ -12,6 +12,7 @@
 #   bench/streams.sh
 #   STREAMS=100000000 bench/streams.sh count start
 #   STREAMS=30000000 NODES=3 bench/streams.sh
+#   OPEN=empty bench/streams.sh start   # with open segments that have just begun, whose zeros a start reads
 #   OTHER=../before bench/streams.sh    # in turns with the build in that directory
 #
 # Figures are medians of ROUNDS rounds. A server is suspended during the turn of the other build, so that its merges
@@ -236,10 +237,15 @@ fill_open_segment() { # bucket
   done
 }
 
+end_open_segment() { # bucket
+  while [ "$(open_bytes "$1")" -gt $((${segment_bytes[$build]} / 2)) ]; do append_to_bucket "$1" 10000; done
+}
+
 start() {
   local bucket begun
   [ -n "${segment_bytes[$build]:-}" ] || find_segment_length
   for bucket in "${!tags[@]}"; do fill_open_segment "$bucket"; done
+  [ "${OPEN:-full}" = full ] || for bucket in "${!tags[@]}"; do end_open_segment "$bucket"; done
   kill_servers
   begun=$(millis)
   start_servers
@@ -271,7 +277,7 @@ require_room() {
 }
 
 for name in $rows; do
-  [[ $name =~ ^(latency|list|count|gone|start|fill)$ ]] || { sed -n '2,21s/^# \{0,1\}//p' "$0" >&2 && exit 2; }
+  [[ $name =~ ^(latency|list|count|gone|start|fill)$ ]] || { sed -n '2,22s/^# \{0,1\}//p' "$0" >&2 && exit 2; }
 done
 require redis-benchmark redis-cli awk timeout
 make_work_directory
