@@ -5,13 +5,13 @@
 #
 #   bench/small-container.sh [IMAGE]    # sierradb if none is named
 #
-# Also: MEMORY (384m), EVENTS (10,000,000), WAYS (outside exec), BENCH_DIR (the disk), SIERRA_PORT. Needs Linux, docker,
+# Also: MEMORY (448m), EVENTS (10,000,000), WAYS (outside exec), BENCH_DIR (the disk), SIERRA_PORT. Needs Linux, docker,
 # redis-cli and 600 bytes of disk a line.
 set -euo pipefail
 
 . "$(dirname "$0")/lib.sh"
 image=${1:-sierradb}
-memory=${MEMORY:-384m}
+memory=${MEMORY:-448m}
 lines=${EVENTS:-10000000}
 container=sierradb-small-$$
 

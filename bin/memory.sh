@@ -4,7 +4,7 @@
 
 SIERRA_MOST_HEAP_MB=512 # as in jvm.options
 SIERRA_LEAST_HEAP_MB=48
-SIERRA_LEAST_MEMORY_MB=384
+SIERRA_LEAST_MEMORY_MB=448 # with less, an import by docker exec leaves no room for the indexes
 
 # Lowers memory_mb to the limit in the file $3 of the control group $2 below $1, and of those above it.
 # A container sees its own group at the top, whatever the group is called outside.

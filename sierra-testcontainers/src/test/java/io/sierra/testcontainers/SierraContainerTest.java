@@ -64,10 +64,10 @@ class SierraContainerTest {
 
     @Test
     void heap_isAQuarterOfTheContainersMemory() {
-        try (SierraContainer container = withMemory(384)) {
+        try (SierraContainer container = withMemory(448)) {
             container.start();
 
-            assertThat(container.getLogs()).contains("(SIERRA_HEAP) has " + (96 << 20) + " bytes");
+            assertThat(container.getLogs()).contains("(SIERRA_HEAP) has " + (112 << 20) + " bytes");
             assertThat(append(container, "UserRegistered", "{}")).isZero();
         }
     }
@@ -81,7 +81,7 @@ class SierraContainerTest {
 
         assertThat(new String(run.getInputStream().readAllBytes(), UTF_8))
                 .endsWith(
-                        "sierradb: a server needs 384 MB of memory or more, and may use 64 MB"
+                        "sierradb: a server needs 448 MB of memory or more, and may use 64 MB"
                                 + " here\n");
         assertThat(run.waitFor()).isEqualTo(78);
     }

@@ -23,7 +23,7 @@ final class MemoryScriptTest {
         "16000, --dir, ''",
         "2048, '', ''",
         "1000, '', -Xms32m -Xmx250m",
-        "384, --dir, -Xms32m -Xmx96m",
+        "448, --dir, -Xms32m -Xmx112m",
         "16000, import, ''",
         "1000, --dir verify, -Xms32m -Xmx250m",
         "1000, --dir data --log=debug verify, -Xms32m -Xmx125m",
@@ -61,11 +61,11 @@ final class MemoryScriptTest {
 
     @Test
     void tooLittleMemory_isRefusedUnlessTheUserHasChosenAHeap() throws Exception {
-        machineWith(383);
+        machineWith(447);
 
         assertThat(heapFor("", Map.of()))
                 .isEqualTo(
-                        "sierradb: a server needs 384 MB of memory or more, and may use 383 MB"
+                        "sierradb: a server needs 448 MB of memory or more, and may use 447 MB"
                                 + " here\n");
         assertThat(heapFor("", Map.of("SIERRA_HEAP", "64m"))).isEqualTo("-Xmx64m");
         assertThat(heapFor("", Map.of("SIERRA_JAVA_OPTS", "-Da=b -Xmx64m"))).isEmpty();
