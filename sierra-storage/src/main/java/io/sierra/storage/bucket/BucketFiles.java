@@ -46,6 +46,11 @@ public record BucketFiles(
         return new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(storeId));
     }
 
+    /** Search for a few frames, which does not begin by reading the zeros at the file's end. */
+    FrameSearch lookInto(SegmentId segment) throws IOException {
+        return new FrameSearch(segment, device.openForReading(segment.dataFile()));
+    }
+
     /** Search for the frames of a segment that has no writer. */
     FrameSearch search(SegmentId segment) throws IOException {
         return FrameSearch.inQuietFile(segment, device.openForReading(segment.dataFile()));

@@ -110,7 +110,7 @@ final class LastSegment {
         if (!hasHeader(segment)) {
             return false;
         }
-        try (FrameSearch search = files.search(segment)) {
+        try (FrameSearch search = files.lookInto(segment)) {
             return search.hasBegun(headEnd)
                     || notes.unreadOffset(segment.segmentNumber()) >= 0
                     || isOfAnotherStore(segment);

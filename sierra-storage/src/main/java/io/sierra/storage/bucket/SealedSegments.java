@@ -205,7 +205,7 @@ final class SealedSegments implements SegmentEvents {
 
     @Override
     public boolean canGoOnAt(int segmentNumber, Bookmark bookmark) throws IOException {
-        try (FrameSearch search = files.search(files.segment(bucketId, segmentNumber))) {
+        try (FrameSearch search = files.lookInto(files.segment(bucketId, segmentNumber))) {
             for (long offset : bookmark.unconfirmed()) {
                 if (search.look(offset) != Verdict.VALID || !search.frame().kind().isLogEntry()) {
                     return false;

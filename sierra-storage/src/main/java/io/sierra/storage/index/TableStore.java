@@ -329,7 +329,8 @@ final class TableStore {
     void deleteRun(SegmentRange range) throws IOException {
         String directory = directory(range);
         if (device.exists(directory)) {
-            for (String name : device.list(directory)) device.delete(directory + "/" + name);
+            // A start waits for this, after a kill within a long merge.
+            for (String name : device.list(directory)) device.discard(directory + "/" + name);
             device.syncDirectory(directory); // or some might be back after a crash
             device.delete(directory);
         }

@@ -83,6 +83,11 @@ public interface Device extends AutoCloseable {
     /** Deletes a file or an empty directory; no error if there is none. */
     void delete(String path) throws IOException;
 
+    /** Deletes a file like {@link #delete}, but its room may be free only a moment later. */
+    default void discard(String path) throws IOException {
+        delete(path);
+    }
+
     /** Makes the names in a directory durable. The store's own directory is {@code ""}. */
     void syncDirectory(String directory) throws IOException;
 

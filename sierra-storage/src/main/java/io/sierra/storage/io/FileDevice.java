@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * FileChannel} does: only threads of the store write, which nobody interrupts.
  */
 public final class FileDevice implements Device {
+    private static final long LARGE_FILE_BYTES = 16 << 20;
+
     /** Windows has no way to force a directory, and writes names through. */
     static final boolean DIRECTORIES_CAN_BE_FORCED = File.separatorChar == '/';
 
@@ -197,6 +199,29 @@ public final class FileDevice implements Device {
     @Override
     public void delete(String path) throws IOException {
         Files.deleteIfExists(resolve(path));
+    }
+
+    /** Freeing takes half a second for a gigabyte, and is left to whoever closes the file last. */
+    @Override
+    public void discard(String path) throws IOException {
+        if (resolve(path).toFile().length() < LARGE_FILE_BYTES) {
+            delete(path);
+            return;
+        }
+        DeviceFile file = openForReading(path);
+        try {
+            delete(path);
+        } finally {
+            Thread.ofPlatform().daemon().name("sierra-discard").start(() -> closeUnread(file));
+        }
+    }
+
+    private static void closeUnread(DeviceFile file) {
+        try {
+            file.close();
+        } catch (IOException _) {
+            // nothing was written
+        }
     }
 
     @Override

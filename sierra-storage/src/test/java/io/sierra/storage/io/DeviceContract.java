@@ -56,6 +56,20 @@ abstract class DeviceContract {
     }
 
     @Test
+    void discard_freesTheNameOfAFileOfAnyLength() throws IOException {
+        for (long length : new long[] {0, 17 << 20}) {
+            try (DeviceFile file = device.create("a")) {
+                file.setSize(length);
+            }
+
+            device.discard("a");
+
+            assertThat(device.exists("a")).isFalse();
+        }
+        device.discard("a");
+    }
+
+    @Test
     void createUncached_writesWholeBlocks() throws IOException {
         ByteBuffer blocks = ByteBuffer.allocateDirect(3 << 16).alignedSlice(1 << 16).limit(1 << 16);
         blocks.put(0, (byte) 'a').put((1 << 16) - 1, (byte) 'z');
