@@ -41,14 +41,13 @@
         <version>3.2.0</version>
         <executions>
           <execution>
-            <!-- Debian wants the publisher's name in it, and wants it packed. -->
-            <id>debian-changelog</id>
+            <!-- Writes the publisher and the version into Debian's files. -->
+            <id>debian-files</id>
             <phase>prepare-package</phase>
             <goals>
               <goal>run</goal>
             </goals>
             <configuration>
-              <exportAntProperties>true</exportAntProperties>
               <target>
                 <property file="publisher.properties" prefix="publisher"/>
                 <!-- 1.0.0~rc1 comes before 1.0.0; a hyphen would begin Debian's own revision. -->
@@ -58,7 +57,11 @@
                     <replacestring from="-" to="~"/>
                   </filterchain>
                 </loadresource>
-                <copy file="src/debian/changelog" todir="${project.build.directory}" overwrite="true">
+                <copy todir="${project.build.directory}" overwrite="true">
+                  <fileset dir="src/debian" includes="control/*"/>
+                </copy>
+                <copy todir="${project.build.directory}" overwrite="true">
+                  <fileset dir="src/debian" includes="changelog control/control"/>
                   <filterchain>
                     <expandproperties/>
                   </filterchain>
@@ -113,7 +116,7 @@
               <attach>false</attach>
               <changesEnabled>false</changesEnabled>
               <deb>${debian.file}</deb>
-              <controlDir>${project.basedir}/src/debian/control</controlDir>
+              <controlDir>${project.build.directory}/control</controlDir>
               <dataSet>
                 <data>
                   <type>archive</type>
