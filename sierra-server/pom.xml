@@ -201,5 +201,21 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <!-- Ports for nodes; a quick build makes nothing for tests. -->
+      <id>devices-for-tests</id>
+      <activation>
+        <property>
+          <name>!quick</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-storage</artifactId>
+          <type>test-jar</type>
+        </dependency>
+      </dependencies>
+    </profile>
   </profiles>
 </project>

@@ -9,14 +9,13 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.TestPorts;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +25,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -35,14 +33,6 @@ import org.jspecify.annotations.Nullable;
 /** Some nodes in this process, each with its own directory, that talk over loopback. */
 final class TestCluster implements AutoCloseable {
     private static final int LIMIT_SECONDS = 30;
-
-    /** Lower than ports the system gives to clients. */
-    private static final int FIRST_PORT = 20_000;
-
-    private static final int PORTS = 10_000;
-
-    /** JGroups takes a second port for each node, so far away. */
-    private static final int JGROUPS_OFFSET = 97;
 
     private final Path directory;
     private final List<String> addresses = new ArrayList<>();
@@ -66,20 +56,9 @@ final class TestCluster implements AutoCloseable {
         this.copies = copies;
         this.nodeCount = count;
         this.nodes = new @Nullable LocalNode[count];
-        int port = FIRST_PORT + ThreadLocalRandom.current().nextInt(PORTS);
-        while (addresses.size() < count) {
-            if (isFree(port) && isFree(port + JGROUPS_OFFSET)) {
-                addresses.add("127.0.0.1:" + port);
-            }
-            port++;
-        }
-    }
-
-    private static boolean isFree(int port) {
-        try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return true;
-        } catch (IOException _) {
-            return false;
+        int first = TestPorts.forNodes(count);
+        for (int i = 0; i < count; i++) {
+            addresses.add("127.0.0.1:" + (first + i));
         }
     }
 

@@ -12,7 +12,8 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
@@ -23,8 +24,16 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /** Allowed dependencies, finer than those between modules, which Maven holds. */
-@AnalyzeClasses(packages = "io.sierra", importOptions = DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "io.sierra", importOptions = ArchitectureTest.MainCode.class)
 final class ArchitectureTest {
+    /** Leaves out the tests of all modules, in folders and in jars. */
+    static final class MainCode implements ImportOption {
+        @Override
+        public boolean includes(Location location) {
+            return !location.contains("/test-classes/") && !location.contains("-tests.jar");
+        }
+    }
+
     private static final int LARGEST_KNOT = 20;
 
     @ArchTest static final ArchRule protocol = sees("protocol");

@@ -7,6 +7,7 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Addresses and directory of a node.
@@ -27,8 +28,11 @@ record ClusterPlace(Path data, InetSocketAddress clients, InetSocketAddress othe
 
     private static final int RANGES = 48;
 
+    /** Listens at the last port of the range in use: ports of nodes that are down look free. */
+    private static @Nullable ServerSocket claim;
+
     /** Finds places on this machine with free ports, unless the run names its ports. */
-    static List<ClusterPlace> here(Path directory, Run run) throws IOException {
+    static synchronized List<ClusterPlace> here(Path directory, Run run) throws IOException {
         int count = run.nodes();
         Integer named = run.clusters().firstPort();
         InetAddress address = InetAddress.getLoopbackAddress();
@@ -43,12 +47,21 @@ record ClusterPlace(Path data, InetSocketAddress clients, InetSocketAddress othe
                                 new InetSocketAddress(address, port + KIND_STEP + i),
                                 ""));
             }
-            if (places.size() == count) {
+            if (places.size() == count && (named != null || claim(port + RANGE - 1))) {
                 return places;
             }
             if (named != null) {
                 throw new IOException("--port " + named + ": ports from there on are in use");
             }
+        }
+    }
+
+    private static boolean claim(int port) {
+        try (ServerSocket _ = claim) {
+            claim = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+            return true;
+        } catch (IOException _) {
+            return false;
         }
     }
 

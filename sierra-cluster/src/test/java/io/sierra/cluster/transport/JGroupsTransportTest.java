@@ -8,6 +8,7 @@ import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.transport.RecordingListener.Arrival;
 import io.sierra.cluster.transport.RecordingListener.Gone;
 import io.sierra.cluster.transport.RecordingListener.Hello;
+import io.sierra.storage.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,7 +22,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class JGroupsTransportTest {
     private static final int NODES = 4;
 
-    private final int firstPort = freePorts();
+    private final int firstPort = TestPorts.forNodes(NODES + 1);
     private final List<TestNode> nodes = new ArrayList<>();
 
     /** A transport that says its name and listens. */
@@ -215,26 +215,6 @@ class JGroupsTransportTest {
             node.transport().start(node.listener());
         } catch (IOException e) {
             throw new AssertionError(e);
-        }
-    }
-
-    /** The first of some free ports in a row, for data and for heartbeats. */
-    static int freePorts() {
-        while (true) {
-            int first = ThreadLocalRandom.current().nextInt(20_000, 30_000);
-            if (IntStream.rangeClosed(0, NODES)
-                    .flatMap(i -> IntStream.of(i, i + ClusterOptions.SECOND_PORT_OFFSET))
-                    .allMatch(i -> isFree(first + i))) {
-                return first;
-            }
-        }
-    }
-
-    private static boolean isFree(int port) {
-        try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return true;
-        } catch (IOException _) {
-            return false;
         }
     }
 }

@@ -2,6 +2,7 @@ package io.sierra.cluster.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.storage.TestPorts;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ class ProtocolsTest {
     private static final int NODES = 2;
     private static final int DELAY_MILLIS = 100;
 
-    private final int firstPort = JGroupsTransportTest.freePorts();
+    private final int firstPort = TestPorts.forNodes(NODES);
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final CountDownLatch together = new CountDownLatch(NODES);
 

@@ -6,15 +6,13 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.TestPorts;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -22,11 +20,6 @@ import org.jspecify.annotations.Nullable;
 /** Several nodes in this process that are one store, each with a server. */
 public final class RealCluster implements AutoCloseable {
     private static final int LIMIT_SECONDS = 60;
-    private static final int FIRST_PORT = 20_000;
-    private static final int PORTS = 10_000;
-
-    /** Distance to the second port of a node without keys. */
-    private static final int SECOND_PORT = 97;
 
     private final Path directory;
     private final int copies;
@@ -40,20 +33,9 @@ public final class RealCluster implements AutoCloseable {
         this.directory = directory;
         this.copies = copies;
         this.running = new @Nullable Running[count];
-        int port = FIRST_PORT + ThreadLocalRandom.current().nextInt(PORTS);
-        while (addresses.size() < count) {
-            if (isFree(port) && isFree(port + SECOND_PORT)) {
-                addresses.add("127.0.0.1:" + port);
-            }
-            port++;
-        }
-    }
-
-    private static boolean isFree(int port) {
-        try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return true;
-        } catch (IOException _) {
-            return false;
+        int first = TestPorts.forNodes(count);
+        for (int i = 0; i < count; i++) {
+            addresses.add("127.0.0.1:" + (first + i));
         }
     }
 
