@@ -29,6 +29,12 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- For Jackson3Codec alone. -->
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <!-- For ProcessorMetrics alone. -->
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>

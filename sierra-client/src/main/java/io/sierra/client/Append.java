@@ -10,8 +10,11 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
@@ -50,15 +53,28 @@ final class Append {
     private final @Nullable CommandId command;
     private final List<Write> writes = new ArrayList<>();
     private final List<Check> checks = new ArrayList<>();
-    private @Nullable Call<Appended> call;
+    private @Nullable Call<Answer> call;
 
+    /**
+     * An event to store.
+     *
+     * @param time null: that of the server's clock
+     */
     record Write(
             String stream,
             UUID id,
+            @Nullable Instant time,
             String name,
             ExpectedVersion expected,
             byte[] payload,
             byte[] metadata) {}
+
+    /**
+     * Where the events are.
+     *
+     * @param versions of all events, in their order
+     */
+    record Answer(int partition, long lastSequence, List<Long> versions) {}
 
     /** A condition on a stream that is not written. */
     private record Check(String stream, ExpectedVersion expected) {}
@@ -118,7 +134,11 @@ final class Append {
                                         ThreadLocalRandom.current())
                                 .toUuid()
                         : command.eventId(stream, key.hash(), writes.size());
-        writes.add(new Write(stream, id, name, expected, payload, metadata));
+        add(new Write(stream, id, /* time= */ null, name, expected, payload, metadata));
+    }
+
+    void add(Write write) {
+        writes.add(write);
     }
 
     /** Makes the append depend on another stream with the same key. */
@@ -130,9 +150,9 @@ final class Append {
         return writes;
     }
 
-    Call<Appended> toCall() {
+    Call<Answer> toCall() {
         List<byte[]> commands = commands();
-        Call<Appended> made =
+        Call<Answer> made =
                 checks.isEmpty() && commands.size() == 1
                         ? new Call<>(commands.get(0), key.hash(), this::read)
                         : inTransaction(commands);
@@ -173,12 +193,16 @@ final class Append {
         if (!(write.expected() instanceof ExpectedVersion.Any)) {
             words.addAll(List.of("EXPECTED_VERSION", write.expected()));
         }
+        Instant time = write.time();
+        if (time != null) {
+            words.addAll(List.of("TIMESTAMP", time.toEpochMilli()));
+        }
         addOption(words, "PAYLOAD", write.payload());
         addOption(words, "METADATA", write.metadata());
     }
 
     /** Puts the conditions and the commands between MULTI and EXEC. */
-    private Call<Appended> inTransaction(List<byte[]> appends) {
+    private Call<Answer> inTransaction(List<byte[]> appends) {
         ByteArrayOutputStream commands = new ByteArrayOutputStream();
         commands.writeBytes(RespConnection.encode(List.of("MULTI")));
         for (Check check : checks) {
@@ -197,15 +221,19 @@ final class Append {
                 commands.toByteArray(),
                 key.hash(),
                 checks.size() + appends.size() + 1,
-                this::readLast);
+                in -> readAll(in, appends.size()));
     }
 
-    /** Reads the last reply of a transaction's array, which is that of the last event. */
-    private Appended readLast(RespReader in) throws IOException {
-        for (long left = in.number(); left > 1; left--) {
+    /** Reads a transaction's array, which ends with the replies to the appends. */
+    private Answer readAll(RespReader in, int appends) throws IOException {
+        for (long left = in.number(); left > appends; left--) {
             in.skip();
         }
-        return read(in);
+        List<Long> versions = new ArrayList<>(writes.size());
+        for (int left = appends; left > 1; left--) {
+            var unused = read(in, versions);
+        }
+        return read(in, versions);
     }
 
     private static void addOption(List<Object> words, String option, byte[] value) {
@@ -215,35 +243,57 @@ final class Append {
         }
     }
 
-    /** Reads the reply to either command. */
-    private Appended read(RespReader in) throws IOException {
+    private Answer read(RespReader in) throws IOException {
+        return read(in, new ArrayList<>(writes.size()));
+    }
+
+    /** Reads the reply to either command, and adds its versions to those before it. */
+    private Answer read(RespReader in, List<Long> versions) throws IOException {
         long partition = 0;
         long sequence = 0;
-        long version = 0;
         long count = in.number();
         for (int i = 0; i < count; i++) {
             switch (ANSWER.next(in, i)) {
                 case 2 -> partition = in.number();
                 case 3, 6 -> sequence = in.number();
-                case 4 -> version = in.number();
-                case 7 -> version = lastVersion(in);
+                case 4 -> versions.add(in.number());
+                case 7 -> {
+                    for (long left = in.number(); left > 0; left--) {
+                        versions.add(in.read().asDictionary().number("stream_version"));
+                    }
+                }
                 case 8 -> Objects.requireNonNull(call).leader = (int) in.number();
                 default -> in.skip();
             }
         }
-        return new Appended(
-                writes.get(writes.size() - 1).stream(),
-                version,
-                (int) partition,
-                sequence,
-                writes.stream().map(Write::id).toList());
+        return new Answer((int) partition, sequence, versions);
     }
 
-    private static long lastVersion(RespReader events) throws IOException {
-        long version = 0;
-        for (long left = events.number(); left > 0; left--) {
-            version = events.read().asDictionary().number("stream_version");
+    /** The position of the last event, with the ids of all. */
+    Appended last(Answer answer) {
+        return positionOf(writes.size() - 1, answer, writes.stream().map(Write::id).toList());
+    }
+
+    /** The position of each stream's last event, with the ids of its events. */
+    Map<String, Appended> byStream(Answer answer) {
+        Map<String, List<Integer>> indexes = new LinkedHashMap<>();
+        for (int i = 0; i < writes.size(); i++) {
+            indexes.computeIfAbsent(writes.get(i).stream(), stream -> new ArrayList<>()).add(i);
         }
-        return version;
+        Map<String, Appended> streams = new LinkedHashMap<>();
+        indexes.forEach((stream, own) -> {
+            List<UUID> ids = own.stream().map(i -> writes.get(i).id()).toList();
+            streams.put(stream, positionOf(own.get(own.size() - 1), answer, ids));
+        });
+        return streams;
+    }
+
+    private Appended positionOf(int index, Answer answer, List<UUID> ids) {
+        return new Appended(
+                writes.get(index).stream(),
+                answer.versions().get(index),
+                answer.partition(),
+                answer.lastSequence() - (writes.size() - 1 - index),
+                ids);
     }
 }

@@ -19,6 +19,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -175,13 +176,15 @@ final class Calls implements AutoCloseable {
     }
 
     /** Starts a call whose answer comes on a thread that the caller's code may block. */
-    <T> CompletableFuture<T> startAsync(Call<T> call) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+    <T, R> CompletableFuture<R> startAsync(Call<T> call, Function<T, R> conversion) {
+        CompletableFuture<R> answer = new CompletableFuture<>();
         var unused =
                 start(call)
                         .whenCompleteAsync((value, failure) -> {
                             if (failure == null) {
-                                answer.complete(value);
+                                var unusedAnswer =
+                                        answer.completeAsync(
+                                                () -> conversion.apply(value), Runnable::run);
                             } else {
                                 answer.completeExceptionally(failure);
                             }

@@ -6,6 +6,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
+import java.sql.SQLTimeoutException;
 import java.sql.SQLTransientConnectionException;
 import java.sql.SQLTransientException;
 import java.time.Duration;
@@ -13,15 +14,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Runs transactions and statements of plain SQL, which all databases understand. */
 final class Database {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
-
-    private static final int VALIDATION_SECONDS = 5;
 
     /**
      * Beginnings of the SQLSTATEs that are about the database, not about an event: connection lost,
@@ -50,17 +49,14 @@ final class Database {
     /** Lock time-out of MySQL, whose SQLSTATE tells nothing. */
     private static final int LOCK_WAIT_TIMEOUT = 1205;
 
-    private final DataSource source;
+    private final Transactions transactions;
     private final Duration timeLimit;
     private final List<Table> tables;
     private volatile boolean isPrepared;
     private volatile @Nullable Dialect dialect;
 
-    /** Whether the last transaction failed. Then other connections may be lost, too. */
-    private volatile boolean isDoubtful;
-
-    Database(DataSource source, Duration timeLimit, Table... tables) {
-        this.source = source;
+    Database(Transactions transactions, Duration timeLimit, Table... tables) {
+        this.transactions = transactions;
         this.timeLimit = timeLimit;
         this.tables = List.of(tables);
     }
@@ -126,13 +122,13 @@ final class Database {
 
     /** Commits a transaction, or rolls it back if it throws an exception. */
     <T> T transact(Transaction<T> transaction) throws Exception {
-        return transact(newLimit(), transaction);
+        return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction);
     }
 
     /** The same within a limit that grows with the transactions that it is used for. */
-    <T> T transact(TimeLimit limit, Transaction<T> transaction) throws Exception {
+    <T> T transact(int isolation, TimeLimit limit, Transaction<T> transaction) throws Exception {
         createTables();
-        return run(limit, transaction);
+        return run(isolation, limit, transaction);
     }
 
     TimeLimit newLimit() {
@@ -140,68 +136,109 @@ final class Database {
     }
 
     private <T> T run(Transaction<T> transaction) throws Exception {
-        return run(newLimit(), transaction);
+        return run(Transactions.USUAL_ISOLATION, newLimit(), transaction);
     }
 
-    private <T> T run(TimeLimit limit, Transaction<T> transaction) throws Exception {
+    private <T> T run(int isolation, TimeLimit limit, Transaction<T> transaction) throws Exception {
         long start = System.nanoTime();
-        try (Connection connection = connect()) {
-            T result = transact(connection, limit.millis(), transaction);
+        Duration allowed = Duration.ofMillis(limit.millis());
+        Attempt<T> attempt = new Attempt<>(transaction, limit.millis());
+        try {
+            transactions.run(isolation, allowed, attempt);
+            T result = attempt.result();
             limit.onSuccess(System.nanoTime() - start);
-            isDoubtful = false;
             return result;
-        } catch (Throwable e) {
-            limit.onFailure(System.nanoTime() - start);
-            isDoubtful = true;
-            throw e;
+        } catch (Exception e) {
+            long tookNanos = System.nanoTime() - start;
+            limit.onFailure(tookNanos);
+            Exception reason = attempt.reasonOf(e);
+            // Frameworks end a transaction at its limit, each with an exception of its own.
+            boolean wasEnded =
+                    tookNanos >= allowed.toNanos() && !(transactions instanceof PlainTransactions);
+            throw wasEnded && !isTransient(reason)
+                    ? new SQLTimeoutException(
+                            "the transaction took more than %s: %s".formatted(allowed, reason),
+                            reason)
+                    : reason;
         }
     }
 
-    private Connection connect() throws SQLException {
-        Connection connection;
-        try {
-            connection = source.getConnection();
-        } catch (SQLException | RuntimeException e) { // pools have reasons of their own
-            throw new SQLTransientConnectionException("there is no connection: " + e, e);
-        }
-        if (isDoubtful && !connection.isValid(VALIDATION_SECONDS)) {
-            connection.abort(Runnable::run);
-            connection.close();
-            throw new SQLTransientConnectionException("a connection of the pool is lost");
-        }
-        return connection;
-    }
+    /** One run of a transaction. It keeps its own outcome, which frameworks may wrap or drop. */
+    private final class Attempt<T> implements Transactions.Work {
+        private final Transaction<T> transaction;
+        private final int limitMillis;
+        private boolean hasBegun;
+        private @Nullable T result;
+        private @Nullable Exception failure;
 
-    private <T> T transact(Connection connection, int limit, Transaction<T> transaction)
-            throws Exception {
-        boolean isAutomatic = connection.getAutoCommit();
-        connection.setAutoCommit(false);
-        int timeout = connection.getNetworkTimeout();
-        if (timeout == 0 || timeout > limit) {
-            connection.setNetworkTimeout(Runnable::run, limit);
+        private Attempt(Transaction<T> transaction, int limitMillis) {
+            this.transaction = transaction;
+            this.limitMillis = limitMillis;
         }
-        try {
-            dialect(connection).limitPauses(connection, limit);
-            T result = transaction.run(connection);
-            connection.commit();
-            restore(connection, isAutomatic, timeout);
-            return result;
-        } catch (Throwable e) {
+
+        @Override
+        public void run(Connection connection, Executor afterEnd) {
             try {
-                connection.rollback();
-                restore(connection, isAutomatic, timeout);
-            } catch (SQLException suppressed) {
-                e.addSuppressed(suppressed);
+                if (hasBegun || connection.getAutoCommit()) {
+                    throw new IllegalStateException(
+                            "Transactions.run has to run its work once, on a connection that is in"
+                                    + " a transaction");
+                }
+                hasBegun = true;
+                result = runLimited(connection, afterEnd);
+            } catch (Exception e) {
+                failure = e;
+                throw Causes.unchecked(e);
             }
-            throw e;
+        }
+
+        private T runLimited(Connection connection, Executor afterEnd) throws Exception {
+            int timeout = connection.getNetworkTimeout();
+            if (timeout == 0 || timeout > limitMillis) {
+                connection.setNetworkTimeout(Runnable::run, limitMillis);
+            }
+            try {
+                dialect(connection).limitPauses(connection, limitMillis);
+                return transaction.run(connection);
+            } finally {
+                afterEnd.execute(() -> unlimit(connection, timeout));
+            }
+        }
+
+        private T result() throws Exception {
+            if (failure != null) {
+                throw failure;
+            }
+            if (result == null) {
+                throw new IllegalStateException("Transactions.run has not run its work");
+            }
+            return result;
+        }
+
+        /** What has gone wrong; no event is to blame if the transaction could not begin. */
+        private Exception reasonOf(Exception thrown) {
+            if (failure != null) {
+                return failure;
+            }
+            return hasBegun
+                            || thrown instanceof IllegalStateException
+                            || thrown instanceof SQLException
+                    ? thrown
+                    : new SQLTransientConnectionException(
+                            "there is no transaction: " + thrown, thrown);
         }
     }
 
-    private void restore(Connection connection, boolean isAutomatic, int timeout)
-            throws SQLException {
-        dialect(connection).unlimitPauses(connection);
-        connection.setNetworkTimeout(Runnable::run, timeout);
-        connection.setAutoCommit(isAutomatic);
+    private void unlimit(Connection connection, int timeout) {
+        try {
+            Dialect known = dialect;
+            if (known != null) {
+                known.unlimitPauses(connection);
+            }
+            connection.setNetworkTimeout(Runnable::run, timeout);
+        } catch (SQLException e) {
+            LOG.log(Level.DEBUG, "a connection is lost after its transaction: {0}", e.toString());
+        }
     }
 
     Dialect dialect(Connection connection) throws SQLException {

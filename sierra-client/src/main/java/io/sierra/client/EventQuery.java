@@ -4,7 +4,6 @@ import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.id.PartitionKey;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,9 +17,9 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events of a stream, fetched in pages, one page ahead of their use. Erased events are passed over,
- * unless they are read as raw ones. Each method returns another query and leaves this one
- * unchanged.
+ * Events of a stream, a partition or a tag, fetched in pages, one page ahead of their use. Erased
+ * events are passed over, unless they are read as raw ones. Each method returns another query and
+ * leaves this one unchanged.
  */
 public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private static final int PAGE_EVENTS = 1000;
@@ -28,36 +27,37 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
 
     private final Calls calls;
     private final EventTypes<E> types;
-    private final String stream;
-    private final PartitionKey key;
+    private final Range range;
 
     private @Nullable Long from;
     private boolean isBackwards;
     private long limit = Long.MAX_VALUE;
     private @Nullable Instant until;
-    private List<String> names = List.of();
+    private @Nullable Instant since;
+    private List<String> names;
     private @Nullable Appended seen;
 
-    EventQuery(Calls calls, EventTypes<E> types, String stream, PartitionKey key) {
+    EventQuery(Calls calls, EventTypes<E> types, Range range) {
         this.calls = calls;
         this.types = types;
-        this.stream = stream;
-        this.key = key;
+        this.range = range;
+        this.names = range.isStream() ? List.of() : types.names();
     }
 
     private EventQuery<E> with(Consumer<EventQuery<E>> change) {
-        EventQuery<E> copy = new EventQuery<>(calls, types, stream, key);
+        EventQuery<E> copy = new EventQuery<>(calls, types, range);
         copy.from = from;
         copy.isBackwards = isBackwards;
         copy.limit = limit;
         copy.until = until;
+        copy.since = since;
         copy.names = names;
         copy.seen = seen;
         change.accept(copy);
         return copy;
     }
 
-    /** Begins at this version, in either direction. */
+    /** Begins at this version, or this sequence of a partition or a tag, in either direction. */
     public EventQuery<E> from(long version) {
         return with(copy -> copy.from = version);
     }
@@ -78,6 +78,11 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     /** Excludes events of this time or later, to get a state of the past. */
     public EventQuery<E> until(Instant time) {
         return with(copy -> copy.until = time);
+    }
+
+    /** Excludes events before this time. */
+    public EventQuery<E> since(Instant time) {
+        return with(copy -> copy.since = time);
     }
 
     /** Selects events of one type; the server leaves out all others. */
@@ -127,23 +132,22 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     /**
      * A page of events.
      *
-     * @param events without erased ones that the program does not see
+     * @param events without those that the program does not see: erased ones, and those of other
+     *     tags
      * @param lastVersion of the last event, even if it is erased; -1 without any
      * @param next null on the last page
      */
     private record Page(
-            List<StoredEvent> events, boolean hasErased, long lastVersion, @Nullable String next) {
+            List<StoredEvent> events, boolean hasGaps, long lastVersion, @Nullable String next) {
         private List<StoredEvent> first(long count) {
             return events.subList(0, (int) Math.min(count, events.size()));
         }
     }
 
-    /** Fetches the next page if there is one. After erased events it may be longer than needed. */
+    /** Fetches the next page if there is one. After gaps it may be longer than needed. */
     private @Nullable CompletableFuture<Page> after(Page page, long left) {
         String next = page.next();
-        return next == null || left <= 0
-                ? null
-                : fetch(next, page.hasErased() ? PAGE_EVENTS : left);
+        return next == null || left <= 0 ? null : fetch(next, page.hasGaps() ? PAGE_EVENTS : left);
     }
 
     /** The events, and how far the stream went. */
@@ -192,9 +196,11 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     }
 
     private CompletableFuture<Page> fetch(String start, long count) {
-        List<Object> words = new ArrayList<>(List.of("ESCAN", stream, start));
-        words.add(isBackwards ? "-" : "+");
-        words.addAll(List.of("PARTITION_KEY", key, "COUNT", Math.min(count, PAGE_EVENTS)));
+        List<Object> words = range.scan(start, isBackwards ? "-" : "+");
+        words.addAll(List.of("COUNT", Math.min(count, PAGE_EVENTS)));
+        if (since != null) {
+            words.addAll(List.of("FROMTIME", millis(since)));
+        }
         if (until != null) {
             words.addAll(List.of("TOTIME", millis(until)));
         }
@@ -215,7 +221,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
 
     private Page readPage(RespReader in) throws IOException {
         boolean hasMore = false;
-        boolean hasErased = false;
+        boolean hasGaps = false;
         long last = -1;
         List<StoredEvent> events = new ArrayList<>();
         String next = null;
@@ -226,11 +232,11 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 case "events" -> {
                     for (long left = in.number(); left > 0; left--) {
                         StoredEvent event = StoredEvent.read(in);
-                        last = event.version();
-                        if (types.shows(event)) {
+                        last = range.numberOf(event);
+                        if (types.shows(event) && range.includes(event)) {
                             events.add(event);
                         } else {
-                            hasErased = true;
+                            hasGaps = true;
                         }
                     }
                 }
@@ -241,7 +247,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         if (next == null && hasMore && last >= 0) {
             next = Long.toString(isBackwards ? last - 1 : last + 1);
         }
-        return new Page(events, hasErased, last, hasMore ? next : null);
+        return new Page(events, hasGaps, last, hasMore ? next : null);
     }
 
     private static @Nullable String skipped(RespReader in) throws IOException {

@@ -1,5 +1,6 @@
 package io.sierra.client;
 
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -10,6 +11,10 @@ public final class Following<E> {
     private final SierraClient client;
     private final EventTypes<E> types;
     private final Scope scope;
+
+    /** The partition or the tag that is followed; null: all. */
+    private final @Nullable Range range;
+
     private final Positions start;
     private final Consumer<Positions> onCaughtUp;
 
@@ -43,18 +48,26 @@ public final class Following<E> {
     }
 
     Following(SierraClient client, EventTypes<E> types) {
-        this(client, types, new Scope(null, 0, "", Set.of()), Positions.START, positions -> {});
+        this(
+                client,
+                types,
+                new Scope(null, 0, "", Set.of()),
+                /* range= */ null,
+                Positions.START,
+                positions -> {});
     }
 
     private Following(
             SierraClient client,
             EventTypes<E> types,
             Scope scope,
+            @Nullable Range range,
             Positions start,
             Consumer<Positions> onCaughtUp) {
         this.client = client;
         this.types = types;
         this.scope = scope;
+        this.range = range;
         this.start = start;
         this.onCaughtUp = onCaughtUp;
     }
@@ -62,23 +75,52 @@ public final class Following<E> {
     /** Selects the events of one stream, from a version on. */
     public Following<E> stream(String stream, long fromVersion) {
         return new Following<>(
-                client, types, new Scope(stream, fromVersion, "", Set.of()), start, onCaughtUp);
+                client,
+                types,
+                new Scope(stream, fromVersion, "", Set.of()),
+                /* range= */ null,
+                start,
+                onCaughtUp);
     }
 
     /** Selects streams by the beginning of their names. */
     public Following<E> streamsWithPrefix(String prefix) {
         return new Following<>(
-                client, types, new Scope(null, 0, prefix, Set.of()), start, onCaughtUp);
+                client, types, new Scope(null, 0, prefix, Set.of()), range, start, onCaughtUp);
+    }
+
+    /** Selects the events of one partition. */
+    public Following<E> partition(int partition) {
+        return within(Range.ofPartition(partition));
+    }
+
+    /**
+     * Selects the streams with a tag, whose events have one order.
+     *
+     * @param tag the text in braces
+     */
+    public Following<E> tag(String tag) {
+        return within(Range.ofTag(tag));
+    }
+
+    private Following<E> within(Range newRange) {
+        return new Following<>(
+                client,
+                types,
+                new Scope(null, 0, scope.prefix(), Set.of()),
+                newRange,
+                start,
+                onCaughtUp);
     }
 
     /** Sets where to begin; {@link Positions#START} by default. */
     public Following<E> from(Positions positions) {
-        return new Following<>(client, types, scope, positions, onCaughtUp);
+        return new Following<>(client, types, scope, range, positions, onCaughtUp);
     }
 
     /** Sets a listener for when all events are handled; then called about once a second. */
     public Following<E> onCaughtUp(Consumer<Positions> listener) {
-        return new Following<>(client, types, scope, start, listener);
+        return new Following<>(client, types, scope, range, start, listener);
     }
 
     /**
@@ -93,13 +135,24 @@ public final class Following<E> {
                             + " plus 1");
         }
         Positions positions = start.isLatest() ? Calls.await(client.ends()) : start;
+        Scope followed = scope;
+        if (range != null) {
+            int partition = range.partitionIn(client);
+            followed = new Scope(null, 0, scope.prefix(), Set.of(partition));
+            positions =
+                    new Positions(Map.of(partition, positions.next().getOrDefault(partition, 0L)));
+        }
         return new Follower(
-                        "the subscription to " + scope,
+                        "the subscription to " + followed,
                         client,
-                        scope,
+                        followed,
                         types.names(),
                         positions,
-                        stored -> handler.accept(types.read(stored)),
+                        stored -> {
+                            if (range == null || range.includes(stored)) {
+                                handler.accept(types.read(stored));
+                            }
+                        },
                         onCaughtUp)
                 .begin();
     }

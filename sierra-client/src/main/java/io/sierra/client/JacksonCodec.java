@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonMappingException.Reference;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
@@ -12,11 +11,13 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Iterator;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** JSON by the application's own mapper, or CBOR by a mapper for it. */
+/**
+ * JSON by the application's own mapper of Jackson 2, or CBOR by a mapper for it. {@link
+ * Jackson3Codec} is for 3.
+ */
 public final class JacksonCodec implements Codec {
     private final ObjectWriter writer;
     private final ObjectReader reader;
@@ -83,36 +84,11 @@ public final class JacksonCodec implements Codec {
             return whole.forType(type).readValue(bytes);
         } catch (MismatchedInputException missing) {
             T value = passing.forType(type).readValue(bytes);
-            if (hasOtherNames(reader.readTree(bytes), reader.readTree(encode(value)))) {
+            ObjectReader plain = reader.forType(Object.class);
+            if (RenamedField.isBetween(plain.readValue(bytes), plain.readValue(encode(value)))) {
                 throw missing;
             }
             return value;
         }
-    }
-
-    /**
-     * Whether each of two objects has a field that the other lacks. What a class computes is in
-     * both.
-     */
-    private static boolean hasOtherNames(JsonNode stored, JsonNode written) {
-        boolean hasUnknown = false;
-        for (Iterator<String> names = stored.fieldNames(); names.hasNext(); ) {
-            String name = names.next();
-            hasUnknown |= !written.has(name);
-            if (hasOtherNames(stored.path(name), written.path(name))) {
-                return true;
-            }
-        }
-        for (int i = 0; stored.isArray() && i < stored.size(); i++) {
-            if (hasOtherNames(stored.path(i), written.path(i))) {
-                return true;
-            }
-        }
-        for (Iterator<String> names = written.fieldNames(); hasUnknown && names.hasNext(); ) {
-            if (!stored.has(names.next())) {
-                return true;
-            }
-        }
-        return false;
     }
 }

@@ -4,6 +4,7 @@ import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.StoredEvent;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -92,25 +93,20 @@ final class Lookup {
      * @param types convert events that another release of the program has stored
      * @param conflict reports that an id is in use; thrown if the stored events are different
      */
-    Appended firstAnswerTo(Append append, EventTypes<?> types, IdConflictException conflict) {
+    Append.Answer firstAnswerTo(Append append, EventTypes<?> types, IdConflictException conflict) {
         Matcher id = ID.matcher(String.valueOf(conflict.getMessage()));
         if (id.find()) {
             awaitBriefly(UUID.fromString(id.group()));
         }
-        Appended answer = null;
-        List<UUID> ids = append.writes().stream().map(Append.Write::id).toList();
+        Append.Answer answer = null;
+        List<Long> versions = new ArrayList<>();
         for (Append.Write write : append.writes()) {
             StoredEvent stored = find(write.id()).orElse(null);
             if (stored == null || !isSame(stored, write, types)) {
                 throw conflict;
             }
-            answer =
-                    new Appended(
-                            stored.stream(),
-                            stored.version(),
-                            stored.partition(),
-                            stored.sequence(),
-                            ids);
+            versions.add(stored.version());
+            answer = new Append.Answer(stored.partition(), stored.sequence(), versions);
         }
         if (answer == null) {
             throw conflict;

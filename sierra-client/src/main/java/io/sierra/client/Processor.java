@@ -35,6 +35,7 @@ public final class Processor<E> {
     private Share share;
     private @Nullable DataSource leases;
     private Duration timeLimit = TimeLimit.DEFAULT;
+    private int isolation = Transactions.USUAL_ISOLATION;
     private MissedEvents missed = MissedEvents.FAIL;
     private Retries retries = new Retries(5, Duration.ofSeconds(1));
 
@@ -66,7 +67,7 @@ public final class Processor<E> {
         this.calls = calls;
         this.types = types;
         this.name = name + "-" + version;
-        this.share = Share.of(client::partitions, 0, 1);
+        this.share = Share.of(calls::partitions, 0, 1);
     }
 
     private Processor(Processor<E> other) {
@@ -79,6 +80,7 @@ public final class Processor<E> {
         share = other.share;
         leases = other.leases;
         timeLimit = other.timeLimit;
+        isolation = other.isolation;
         missed = other.missed;
         retries = other.retries;
     }
@@ -123,7 +125,7 @@ public final class Processor<E> {
                     "instances are numbered from 0 to their number minus 1, not %d of %d"
                             .formatted(index, of));
         }
-        return with(copy -> copy.share = Share.of(client::partitions, index, of));
+        return with(copy -> copy.share = Share.of(calls::partitions, index, of));
     }
 
     /**
@@ -146,6 +148,24 @@ public final class Processor<E> {
         return with(copy -> copy.timeLimit = limit);
     }
 
+    /**
+     * Sets the isolation level of the transactions that {@code intoSql} hands to its handler; by
+     * default connections keep theirs. Transactions that fail by it are repeated.
+     *
+     * @param level of {@link Connection}, {@code TRANSACTION_READ_COMMITTED} or a higher one
+     */
+    public Processor<E> isolation(int level) {
+        if (level != Connection.TRANSACTION_READ_COMMITTED
+                && level != Connection.TRANSACTION_REPEATABLE_READ
+                && level != Connection.TRANSACTION_SERIALIZABLE) {
+            throw new IllegalArgumentException(
+                    "an isolation level is Connection.TRANSACTION_READ_COMMITTED or a higher one,"
+                            + " not "
+                            + level);
+        }
+        return with(copy -> copy.isolation = level);
+    }
+
     /** Sets how often an event is tried again; 5 times after 1, 2, 4, … seconds by default. */
     public Processor<E> retry(int times, Duration firstPause) {
         if (times < 0 || firstPause.isNegative()) {
@@ -162,7 +182,15 @@ public final class Processor<E> {
      * sierra_positions}, {@code sierra_selections} and {@code sierra_parked}.
      */
     public Subscription intoSql(DataSource database, SqlHandler<E> handler) {
-        SqlStore store = new SqlStore(database, timeLimit, name).prepared();
+        return intoSql(new PlainTransactions(database), handler);
+    }
+
+    /**
+     * The same in the transactions of a framework. The {@link #timeLimit} holds for each of them as
+     * a whole.
+     */
+    public Subscription intoSql(Transactions transactions, SqlHandler<E> handler) {
+        SqlStore store = new SqlStore(transactions, timeLimit, name).prepared();
         return start(
                 store,
                 new SqlWorker<>(
@@ -173,7 +201,8 @@ public final class Processor<E> {
                         new Lookup(calls),
                         retries,
                         handler,
-                        /* isParallel= */ parallel > 1));
+                        /* isParallel= */ parallel > 1,
+                        isolation));
     }
 
     /**
@@ -240,8 +269,7 @@ public final class Processor<E> {
                         new Registration(client, store, name, selection(), missed),
                         leases == null
                                 ? share
-                                : new Leases(leases, timeLimit, name, client::partitions)
-                                        .prepared(),
+                                : new Leases(leases, timeLimit, name, calls::partitions).prepared(),
                         worker)
                 .begin(/* canRegister= */ !(store instanceof StreamStore) || client.hasConnected());
     }

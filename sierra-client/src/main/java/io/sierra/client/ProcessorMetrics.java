@@ -19,7 +19,8 @@ public final class ProcessorMetrics implements MeterBinder {
                     "sierra.processor.lag.events",
                     "sierra.processor.lag",
                     "sierra.processor.retries",
-                    "sierra.processor.parked");
+                    "sierra.processor.parked",
+                    "sierra.processor.running");
 
     private final RunningProcessor processor;
 
@@ -60,6 +61,15 @@ public final class ProcessorMetrics implements MeterBinder {
                 .register(registry);
         Gauge.builder("sierra.processor.parked", processor, RunningProcessor::parked)
                 .description("Parked events, those of all instances")
+                .tags(tags)
+                .register(registry);
+        Gauge.builder(
+                        "sierra.processor.running",
+                        processor,
+                        running -> running.state().status() == Subscription.Status.RUNNING ? 1 : 0)
+                .description(
+                        "1 while it handles events or waits for new ones, 0 if something keeps it"
+                                + " from that")
                 .tags(tags)
                 .register(registry);
     }

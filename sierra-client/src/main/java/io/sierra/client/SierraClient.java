@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +72,7 @@ public final class SierraClient implements AutoCloseable {
      *     how older events are read
      */
     public <E> TypedEvents<E> store(EventTypes<E> types) {
-        return new TypedEvents<>(this, calls, types);
+        return new TypedEvents<>(this, calls, types, UnaryOperator.identity());
     }
 
     /**
@@ -91,7 +92,8 @@ public final class SierraClient implements AutoCloseable {
         int keyHash =
                 WITH_ID.contains(name.toUpperCase(Locale.ROOT)) ? Call.UNKNOWN : Call.REPEATABLE;
         return calls.startAsync(
-                new Call<>(RespConnection.encode(words), keyHash, RespReader::read));
+                new Call<>(RespConnection.encode(words), keyHash, RespReader::read),
+                reply -> reply);
     }
 
     /**
@@ -136,12 +138,20 @@ public final class SierraClient implements AutoCloseable {
     }
 
     /**
-     * Number of partitions.
+     * Number of partitions of the store.
      *
-     * @throws UnavailableException if no node has told yet
+     * @throws UnavailableException if no node has ever answered, and none does in time
      */
-    int partitions() {
+    public int partitions() {
+        if (!calls.hasConnected()) {
+            var unused = Calls.await(calls.ping());
+        }
         return calls.partitions();
+    }
+
+    /** The partition of a stream, or of all streams with a tag such as <code>{shop}</code>. */
+    public int partitionOf(String stream) {
+        return Append.keyOf(stream).hash() % partitions();
     }
 
     boolean hasConnected() {
@@ -162,7 +172,7 @@ public final class SierraClient implements AutoCloseable {
 
     /** Asks the leaders of all partitions for the positions after their last events. */
     CompletableFuture<Positions> ends() {
-        return calls.ping().thenCompose(answered -> ends(partitions()));
+        return calls.ping().thenCompose(answered -> ends(calls.partitions()));
     }
 
     private CompletableFuture<Positions> ends(int partitions) {
@@ -293,7 +303,10 @@ public final class SierraClient implements AutoCloseable {
             List<NodeAddress> order = new ArrayList<>(nodes);
             Collections.rotate(order, ThreadLocalRandom.current().nextInt(order.size()));
             if (isLazy) {
-                return new SierraClient(order, connector, /* partitions= */ 0, patience, onClose);
+                SierraClient client =
+                        new SierraClient(order, connector, /* partitions= */ 0, patience, onClose);
+                var unused = client.calls.ping(); // connects while the program goes on starting
+                return client;
             }
             long startNanos = System.nanoTime();
             while (true) {

@@ -68,7 +68,7 @@ final class Snapshots<S> {
         }
         PartitionKey key = Append.keyOf(stream);
         for (Recorded<RawEvent> stored :
-                new EventQuery<>(calls, EventTypes.raw(), stream + SUFFIX, key)
+                new EventQuery<>(calls, EventTypes.raw(), Range.ofStream(stream + SUFFIX, key))
                         .backwards()
                         .limit(1)) {
             Map<String, String> metadata = stored.metadata().entries();

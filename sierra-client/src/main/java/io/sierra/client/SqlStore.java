@@ -20,9 +20,13 @@ final class SqlStore implements ProcessorStore {
     private final String processor;
 
     SqlStore(DataSource database, Duration timeLimit, String processor) {
+        this(new PlainTransactions(database), timeLimit, processor);
+    }
+
+    SqlStore(Transactions transactions, Duration timeLimit, String processor) {
         this.database =
                 new Database(
-                        database,
+                        transactions,
                         timeLimit,
                         Table.SIERRA_POSITIONS,
                         Table.SIERRA_PARKED,
@@ -39,24 +43,24 @@ final class SqlStore implements ProcessorStore {
     /** Statements of one transaction, and what it changes in the tables of the processor. */
     @FunctionalInterface
     interface SqlTransaction<T> {
-        T run(Connection connection, Rows changes) throws Exception;
+        T run(Rows changes) throws Exception;
     }
 
     @Override
     public <T> T transact(Transaction<T> transaction) throws Exception {
-        return transact(newLimit(), (connection, changes) -> transaction.run(changes));
+        return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction::run);
     }
 
     TimeLimit newLimit() {
         return database.newLimit();
     }
 
-    <T> T transact(TimeLimit limit, SqlTransaction<T> transaction) throws Exception {
+    <T> T transact(int isolation, TimeLimit limit, SqlTransaction<T> transaction) throws Exception {
         return database.transact(
+                isolation,
                 limit,
                 connection ->
                         transaction.run(
-                                connection,
                                 new Rows(connection, database.dialect(connection), processor)));
     }
 

@@ -22,9 +22,6 @@ final class SqlWorker<E> extends Worker<E> {
     /** Most events of a transaction. */
     private static final int TRANSACTION = 4 * BATCH;
 
-    /** In place of a position: another instance was faster. */
-    private static final long OUTDATED = -1;
-
     /**
      * Time within which a transaction takes more batches: the disk is slower than many handlers.
      */
@@ -33,6 +30,7 @@ final class SqlWorker<E> extends Worker<E> {
     private final SqlStore store;
     private final SqlHandler<E> handler;
     private final boolean isParallel;
+    private final int isolation;
 
     /** Limits of the transactions with a handler, by partition. */
     private final Map<Integer, TimeLimit> limits = new ConcurrentHashMap<>();
@@ -45,11 +43,13 @@ final class SqlWorker<E> extends Worker<E> {
             Lookup lookup,
             Retries retries,
             SqlHandler<E> handler,
-            boolean isParallel) {
+            boolean isParallel,
+            int isolation) {
         super(store, lanes, types, selection, lookup, retries);
         this.store = store;
         this.handler = handler;
         this.isParallel = isParallel;
+        this.isolation = isolation;
     }
 
     @Override
@@ -115,8 +115,10 @@ final class SqlWorker<E> extends Worker<E> {
                             work,
                             !isParallel || alone > 0,
                             hasParked,
-                            (connection, changes) -> {
+                            changes -> {
                                 long start = System.nanoTime();
+                                // Otherwise the next call could commit one without a position.
+                                boolean takesMore = changes.dialect().keepsTransactions();
                                 int done = 0;
                                 do {
                                     int end = Math.min(done + BATCH, events.size());
@@ -124,9 +126,7 @@ final class SqlWorker<E> extends Worker<E> {
                                     done = end;
                                 } while (done < events.size()
                                         && System.nanoTime() - start < SHORT_NANOS
-                                        // Otherwise the next call could commit this one without a
-                                        // position.
-                                        && changes.dialect().keepsTransactions());
+                                        && takesMore);
                                 return events.get(done - 1).sequence() + 1;
                             });
             if (isCommitted && wasCalled) {
@@ -181,33 +181,47 @@ final class SqlWorker<E> extends Worker<E> {
             SqlStore.SqlTransaction<Long> transaction)
             throws Exception {
         long from = work.stored();
-        long next =
-                store.transact(
-                        limits.computeIfAbsent(work.partition, partition -> store.newLimit()),
-                        (connection, changes) -> {
-                            if (isAlone) { // on the one row that all instances have in common
-                                var unused = changes.lockSelections();
-                            }
-                            if (isLocked
-                                    ? changes.move(work.partition, from, from)
-                                    : changes.position(work.partition) == from) {
-                                long end = transaction.run(connection, changes);
-                                // Last: a statement of the handler may have ended the transaction,
-                                // as those
-                                // that fail do in PostgreSQL, and CREATE TABLE in H2 and MySQL.
-                                if (move(work, from, end, changes)) {
-                                    return end;
+        try {
+            work.moveTo(
+                    store.transact(
+                            isolation,
+                            limits.computeIfAbsent(work.partition, partition -> store.newLimit()),
+                            changes -> {
+                                if (isAlone) { // on the one row that all instances have in common
+                                    var unused = changes.lockSelections();
                                 }
-                            }
-                            connection.rollback();
-                            return OUTDATED;
-                        });
-        if (next == OUTDATED) {
+                                return moveAfter(transaction, work, from, isLocked, changes);
+                            }));
+            return true;
+        } catch (OvertakenException e) {
             reopen(work);
-        } else {
-            work.moveTo(next);
+            return false;
         }
-        return next != OUTDATED;
+    }
+
+    private static long moveAfter(
+            SqlStore.SqlTransaction<Long> transaction,
+            PartitionWork work,
+            long from,
+            boolean isLocked,
+            SqlStore.Rows changes)
+            throws Exception {
+        if (isLocked
+                ? changes.move(work.partition, from, from)
+                : changes.position(work.partition) == from) {
+            long end = transaction.run(changes);
+            // Last: a statement of the handler may have ended the transaction, as those that fail
+            // do in PostgreSQL, and CREATE TABLE in H2 and MySQL.
+            if (move(work, from, end, changes)) {
+                return end;
+            }
+        }
+        throw new OvertakenException();
+    }
+
+    /** Rolls a transaction back because another instance has moved the position. */
+    private static final class OvertakenException extends Exception {
+        private static final long serialVersionUID = 1L;
     }
 
     @Override
@@ -216,7 +230,7 @@ final class SqlWorker<E> extends Worker<E> {
                 work,
                 /* isAlone= */ false,
                 /* isLocked= */ true,
-                (connection, changes) -> {
+                changes -> {
                     changes.park(ParkedEvents.Entry.of(event, reason));
                     return event.sequence() + 1;
                 });
@@ -229,7 +243,7 @@ final class SqlWorker<E> extends Worker<E> {
                 work,
                 !isParallel,
                 /* isLocked= */ true,
-                (connection, changes) -> {
+                changes -> {
                     if (changes.firstOf(work.partition, entry.stream())
                             .equals(Optional.of(entry))) {
                         changes.call(handler, List.of(event));

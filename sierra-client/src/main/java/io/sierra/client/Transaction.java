@@ -4,8 +4,12 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,14 +20,25 @@ public final class Transaction<E> {
     private final Calls calls;
     private final EventTypes<E> types;
     private final @Nullable CommandId command;
+    private final UnaryOperator<Metadata> completion;
+
+    /** Whether the caller determines ids, so that the events may be stored already. */
+    private boolean mayBeRepeated;
+
     private @Nullable Append append;
     private @Nullable PartitionKey key;
     private String firstStream = "";
 
-    Transaction(Calls calls, EventTypes<E> types, @Nullable CommandId command) {
+    Transaction(
+            Calls calls,
+            EventTypes<E> types,
+            @Nullable CommandId command,
+            UnaryOperator<Metadata> completion) {
         this.calls = calls;
         this.types = types;
         this.command = command;
+        this.completion = completion;
+        this.mayBeRepeated = command != null;
     }
 
     /** Adds an event. */
@@ -38,7 +53,35 @@ public final class Transaction<E> {
      */
     public Transaction<E> append(
             String stream, ExpectedVersion expected, List<? extends E> events, Metadata metadata) {
-        appendTo(stream).add(types, stream, expected, events, metadata);
+        appendTo(stream).add(types, stream, expected, events, completion.apply(metadata));
+        return this;
+    }
+
+    /**
+     * Adds an event that has its id and its time already, as one of another framework or store.
+     * Events with the same ids are stored once.
+     *
+     * @param time from 1970 to 2262; kept to the millisecond
+     */
+    public Transaction<E> append(
+            String stream,
+            ExpectedVersion expected,
+            E event,
+            Metadata metadata,
+            UUID id,
+            Instant time) {
+        byte[] completed = types.metadataOf(event, completion.apply(metadata)).toBytes();
+        appendTo(stream)
+                .add(
+                        new Append.Write(
+                                stream,
+                                id,
+                                time,
+                                types.nameOf(event),
+                                expected,
+                                types.payloadOf(event),
+                                completed));
+        mayBeRepeated = true;
         return this;
     }
 
@@ -77,6 +120,16 @@ public final class Transaction<E> {
     /** Stores the events; the answer describes the last one. */
     public Appended commit() {
         Append complete = complete();
+        return complete.last(store(complete));
+    }
+
+    /** Stores the events; the answer describes the last one of each stream. */
+    public Map<String, Appended> commitByStream() {
+        Append complete = complete();
+        return complete.byStream(store(complete));
+    }
+
+    private Append.Answer store(Append complete) {
         try {
             return calls.call(complete.toCall());
         } catch (IdConflictException e) {
@@ -87,13 +140,15 @@ public final class Transaction<E> {
     /** Stores the events; the answer describes the last one. */
     public CompletableFuture<Appended> commitAsync() {
         Append complete = complete();
-        CompletableFuture<Appended> answer = calls.startAsync(complete.toCall());
-        return command == null
+        CompletableFuture<Appended> answer = calls.startAsync(complete.toCall(), complete::last);
+        return !mayBeRepeated
                 ? answer
                 : answer.exceptionallyCompose(failure ->
                         failure instanceof IdConflictException conflict
                                 ? CompletableFuture.supplyAsync(() ->
-                                        new Lookup(calls).firstAnswerTo(complete, types, conflict))
+                                        complete.last(
+                                                new Lookup(calls)
+                                                        .firstAnswerTo(complete, types, conflict)))
                                 : CompletableFuture.failedFuture(failure));
     }
 

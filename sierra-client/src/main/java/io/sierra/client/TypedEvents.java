@@ -3,6 +3,7 @@ package io.sierra.client;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Typed events: appending, reading, following, deciding. Thread-safe. */
@@ -10,12 +11,28 @@ public final class TypedEvents<E> {
     private final SierraClient client;
     private final Calls calls;
     private final EventTypes<E> types;
+    private final UnaryOperator<Metadata> completion;
 
-    TypedEvents(SierraClient client, Calls calls, EventTypes<E> types) {
+    TypedEvents(
+            SierraClient client,
+            Calls calls,
+            EventTypes<E> types,
+            UnaryOperator<Metadata> completion) {
+        this.completion = completion;
         this.client = client;
         this.calls = calls;
         this.types = types;
         types.requireUpcasts();
+    }
+
+    /**
+     * Returns the same events with metadata that every append gets, such as the user or the trace.
+     *
+     * @param more adds to the metadata of an append; runs on the thread that appends
+     */
+    public TypedEvents<E> withMetadata(UnaryOperator<Metadata> more) {
+        return new TypedEvents<>(
+                client, calls, types, given -> more.apply(completion.apply(given)));
     }
 
     /**
@@ -65,7 +82,7 @@ public final class TypedEvents<E> {
 
     /** The same, but only once: if the command is repeated, it gets its first answer. */
     public Transaction<E> transaction(@Nullable CommandId id) {
-        return new Transaction<>(calls, types, id);
+        return new Transaction<>(calls, types, id, completion);
     }
 
     /**
@@ -80,7 +97,22 @@ public final class TypedEvents<E> {
 
     /** Reads the events of a stream. */
     public EventQuery<E> read(String stream) {
-        return new EventQuery<>(calls, types, stream, Append.keyOf(stream));
+        return new EventQuery<>(calls, types, Range.ofStream(stream, Append.keyOf(stream)));
+    }
+
+    /** Reads the events of these types that a partition has, by their sequences. */
+    public EventQuery<E> readPartition(int partition) {
+        return new EventQuery<>(calls, types, Range.ofPartition(partition));
+    }
+
+    /**
+     * Reads the events of these types in all streams with a tag, by their sequences. It looks
+     * through the tag's partition, so it takes as long as reading that.
+     *
+     * @param tag the text in braces
+     */
+    public EventQuery<E> readTag(String tag) {
+        return new EventQuery<>(calls, types, Range.ofTag(tag));
     }
 
     /** Follows stored and new events, by default those of all streams. */

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Queue;
+import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -38,30 +39,30 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * Projections with handlers and databases as they are: each event counts once, whatever happens.
  */
-@ParameterizedClass(name = "{0}")
-@ValueSource(strings = {"H2", "PostgreSQL", "MariaDB"})
-class DatabaseFaultsTest {
+abstract class DatabaseFaults {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int CUSTOMERS = 20;
 
-    private final String kind;
+    final String kind;
     private final DataSource database;
     private final SierraClient client = TestStore.open(/* nodes= */ null);
     private final TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
     private final Processor<Orders.Event> customers =
             orders.processor("customers", 1).retry(1, Duration.ofMillis(1));
 
-    DatabaseFaultsTest(String kind) throws IOException, SQLException {
+    DatabaseFaults(String kind) throws IOException, SQLException {
         this.kind = kind;
         database = TestDatabases.open(kind);
     }
+
+    /** Starts a projection. */
+    abstract Subscription intoSql(
+            Processor<Orders.Event> processor, DataSource source, SqlHandler<Orders.Event> handler);
 
     @BeforeEach
     void createTable() throws SQLException {
@@ -124,13 +125,12 @@ class DatabaseFaultsTest {
         }
     }
 
-    private static String customer(Recorded<Orders.Event> order) {
+    static String customer(Recorded<Orders.Event> order) {
         return ((Orders.Placed) order.event()).customer();
     }
 
     /** Reads, adds one, and writes, as programs with objects do. */
-    private static void count(Connection transaction, List<Recorded<Orders.Event>> events)
-            throws SQLException {
+    void count(Connection transaction, List<Recorded<Orders.Event>> events) throws SQLException {
         for (Recorded<Orders.Event> order : events) {
             String name = customer(order);
             long before =
@@ -148,7 +148,7 @@ class DatabaseFaultsTest {
     }
 
     /** Adds one in a single statement, which locks the row until the end. */
-    private static void add(Connection transaction, List<Recorded<Orders.Event>> events)
+    private void add(Connection transaction, List<Recorded<Orders.Event>> events)
             throws SQLException {
         for (Recorded<Orders.Event> order : events) {
             update(
@@ -161,8 +161,8 @@ class DatabaseFaultsTest {
     @Test
     void handlerThatReadsWhatItChanges_isExact_withTwoInstances() throws SQLException {
         Processor<Orders.Event> shared = customers.shareBy(database);
-        try (Subscription one = shared.intoSql(database, DatabaseFaultsTest::count);
-                Subscription two = shared.intoSql(database, DatabaseFaultsTest::count)) {
+        try (Subscription one = intoSql(shared, database, this::count);
+                Subscription two = intoSql(shared, database, this::count)) {
             for (int round = 1; round <= 8; round++) {
                 awaitPast(round % 2 == 0 ? one : two, place(16));
                 assertCounted(16 * round);
@@ -179,8 +179,7 @@ class DatabaseFaultsTest {
         for (int i = 0; i < 10; i++) {
             stored = place(16);
         }
-        try (Subscription running =
-                customers.parallel(4).intoSql(database, DatabaseFaultsTest::add)) {
+        try (Subscription running = intoSql(customers.parallel(4), database, this::add)) {
             awaitPast(running, stored);
         }
         assertCounted(160);
@@ -191,7 +190,8 @@ class DatabaseFaultsTest {
     void errorThatTheHandlerPassesOver_losesNoEvent() throws SQLException {
         List<Appended> stored = place(2);
         try (Subscription running =
-                customers.intoSql(
+                intoSql(
+                        customers,
                         database,
                         (transaction, events) -> {
                             for (Recorded<Orders.Event> order : events) {
@@ -233,7 +233,7 @@ class DatabaseFaultsTest {
                     attempts.incrementAndGet();
                     count(transaction, events);
                 };
-        try (Subscription running = customers.retry(0, Duration.ZERO).intoSql(pool, handler)) {
+        try (Subscription running = intoSql(customers.retry(0, Duration.ZERO), pool, handler)) {
             List<Appended> stored = place(4);
             ProcessorTest.await(() -> attempts.get() > 20);
             isEmpty.set(true);
@@ -251,19 +251,18 @@ class DatabaseFaultsTest {
         AtomicInteger failures = new AtomicInteger();
         List<Appended> stored = place(4);
         try (Subscription running =
-                customers
-                        .retry(9, Duration.ofMillis(1))
-                        .intoSql(
-                                database,
-                                (transaction, events) -> {
-                                    update(
-                                            transaction,
-                                            "CREATE TABLE IF NOT EXISTS mails (name VARCHAR(64))");
-                                    count(transaction, events);
-                                    if (failures.getAndIncrement() % 2 == 0) {
-                                        throw new IllegalStateException("no mail today");
-                                    }
-                                })) {
+                intoSql(
+                        customers.retry(9, Duration.ofMillis(1)),
+                        database,
+                        (transaction, events) -> {
+                            update(
+                                    transaction,
+                                    "CREATE TABLE IF NOT EXISTS mails (name VARCHAR(64))");
+                            count(transaction, events);
+                            if (failures.getAndIncrement() % 2 == 0) {
+                                throw new IllegalStateException("no mail today");
+                            }
+                        })) {
             awaitPast(running, stored);
         }
         assertCounted(4);
@@ -283,7 +282,8 @@ class DatabaseFaultsTest {
         Queue<Connection> free = new ConcurrentLinkedQueue<>();
         List<Long> limits = new CopyOnWriteArrayList<>();
         Subscription running =
-                customers.intoSql(
+                intoSql(
+                        customers,
                         FaultyDatabase.pool(database, free),
                         (transaction, _) -> {
                             limits.add(number(transaction, limit));
@@ -316,7 +316,8 @@ class DatabaseFaultsTest {
         Processor<Orders.Event> limited = customers.timeLimit(Duration.ofSeconds(2));
         List<Appended> stored = place(4);
         Subscription lost =
-                limited.intoSql(
+                intoSql(
+                        limited,
                         database,
                         (transaction, events) -> {
                             count(transaction, events);
@@ -325,7 +326,7 @@ class DatabaseFaultsTest {
                         });
         try (lost) {
             isLost.await();
-            try (Subscription other = limited.intoSql(database, DatabaseFaultsTest::count)) {
+            try (Subscription other = intoSql(limited, database, this::count)) {
                 awaitPast(other, stored);
             }
         } finally {
@@ -350,16 +351,15 @@ class DatabaseFaultsTest {
                             .formatted(wire.address()));
             AtomicBoolean isReplaced = new AtomicBoolean();
             try (Subscription running =
-                    customers
-                            .timeLimit(Duration.ofSeconds(2))
-                            .intoSql(
-                                    balanced,
-                                    (transaction, events) -> {
-                                        if (!isReplaced.getAndSet(true)) {
-                                            wire.silence();
-                                        }
-                                        count(transaction, events);
-                                    })) {
+                    intoSql(
+                            customers.timeLimit(Duration.ofSeconds(2)),
+                            balanced,
+                            (transaction, events) -> {
+                                if (!isReplaced.getAndSet(true)) {
+                                    wire.silence();
+                                }
+                                count(transaction, events);
+                            })) {
                 awaitPast(running, place(4));
             }
         }
@@ -376,14 +376,13 @@ class DatabaseFaultsTest {
     void handlerThatNeedsMoreThanTheLimit_getsIt() throws SQLException {
         assumeTrue(!kind.equals("H2"));
         try (Subscription running =
-                customers
-                        .timeLimit(Duration.ofSeconds(1))
-                        .intoSql(
-                                database,
-                                (transaction, events) -> {
-                                    TimeUnit.MILLISECONDS.sleep(1500);
-                                    count(transaction, events);
-                                })) {
+                intoSql(
+                        customers.timeLimit(Duration.ofSeconds(1)),
+                        database,
+                        (transaction, events) -> {
+                            TimeUnit.MILLISECONDS.sleep(1500);
+                            count(transaction, events);
+                        })) {
             awaitPast(running, placeOne());
         }
         assertThat(number("SELECT orders FROM customers")).isOne();
@@ -395,7 +394,8 @@ class DatabaseFaultsTest {
         assumeTrue(!kind.equals("PostgreSQL"));
         AtomicBoolean wasVictim = new AtomicBoolean();
         try (Subscription running =
-                customers.intoSql(
+                intoSql(
+                        customers,
                         database,
                         (transaction, events) -> {
                             count(transaction, events);
@@ -418,8 +418,8 @@ class DatabaseFaultsTest {
                     TimeUnit.MILLISECONDS.sleep(20); // the other instance begins meanwhile
                     update(transaction, "INSERT INTO invoices VALUES (?)", last + 1);
                 };
-        try (Subscription one = customers.share(0, 2).intoSql(pool, handler);
-                var _ = customers.share(1, 2).intoSql(pool, handler)) {
+        try (Subscription one = intoSql(customers.share(0, 2), pool, handler);
+                var _ = intoSql(customers.share(1, 2), pool, handler)) {
             awaitPast(one, place(32));
         }
         assertThat(number("SELECT MAX(serial) FROM invoices"))
@@ -432,7 +432,8 @@ class DatabaseFaultsTest {
         CountDownLatch isHandling = new CountDownLatch(1);
         ParkedEvents parked = customers.parked(database);
         try (Subscription running =
-                customers.intoSql(
+                intoSql(
+                        customers,
                         database,
                         (transaction, events) -> {
                             update(
@@ -466,7 +467,8 @@ class DatabaseFaultsTest {
     void loneEvent_isNotParked_forAnErrorOfTheDatabaseThatTellsNothing() throws SQLException {
         AtomicBoolean isMended = new AtomicBoolean();
         try (Subscription running =
-                customers.intoSql(
+                intoSql(
+                        customers,
                         database,
                         (transaction, events) -> {
                             if (!isMended.get()) {
@@ -484,6 +486,55 @@ class DatabaseFaultsTest {
     }
 
     @Test
+    void commitsWithoutAnAnswer_countOnce() throws SQLException {
+        DataSource breaking = FaultyDatabase.of(database, new Random(7));
+        List<Appended> stored = place(8);
+        try (Subscription running = intoSql(customers, breaking, this::count)) {
+            awaitPast(running, stored);
+        }
+        assertCounted(8);
+    }
+
+    @Test
+    void statementsThatTimeOutAtALock_parkNothing() throws SQLException {
+        assumeTrue(kind.equals("PostgreSQL"));
+        AtomicInteger attempts = new AtomicInteger();
+        SqlHandler<Orders.Event> impatient =
+                (transaction, events) -> {
+                    if (attempts.incrementAndGet() < 12) {
+                        update(transaction, "SET LOCAL statement_timeout = 20");
+                    }
+                    count(transaction, events);
+                };
+        List<Appended> stored = place(2);
+        try (Connection other = database.getConnection()) {
+            other.setAutoCommit(false);
+            update(other, "LOCK TABLE customers");
+            try (Subscription running = intoSql(customers, database, impatient)) {
+                ProcessorTest.await(() -> attempts.get() >= 12);
+                other.commit();
+                awaitPast(running, stored);
+            }
+        }
+        assertCounted(2);
+    }
+
+    @Test
+    void serializableTransactions_areExactInParallel() throws SQLException {
+        assumeTrue(kind.equals("PostgreSQL"));
+        for (int i = 0; i < CUSTOMERS; i++) {
+            TestDatabases.run(database, "INSERT INTO customers VALUES ('c-%d', 1)".formatted(i));
+        }
+        List<Appended> stored = place(16);
+        Processor<Orders.Event> serializable =
+                customers.parallel(4).isolation(Connection.TRANSACTION_SERIALIZABLE);
+        try (Subscription running = intoSql(serializable, database, this::count)) {
+            awaitPast(running, stored);
+        }
+        assertCounted(17);
+    }
+
+    @Test
     void userWhoMayNotCreateTables_isToldWhatToRun() throws SQLException {
         assumeTrue(kind.equals("PostgreSQL"));
         TestDatabases.run(
@@ -497,13 +548,12 @@ class DatabaseFaultsTest {
         Processor<Orders.Event> shared = customers.shareBy(clerk);
         IllegalStateException refused =
                 assertThrows(
-                        IllegalStateException.class,
-                        () -> shared.intoSql(clerk, DatabaseFaultsTest::count));
+                        IllegalStateException.class, () -> intoSql(shared, clerk, this::count));
         assertThat(refused).hasMessageContaining("permission denied for schema public");
         String statements =
                 String.valueOf(refused.getMessage()).replaceFirst("(?s).*?: (?=CREATE)", "");
         TestDatabases.run(database, statements.replace("…", "clerk"));
-        try (Subscription running = shared.intoSql(clerk, DatabaseFaultsTest::count)) {
+        try (Subscription running = intoSql(shared, clerk, this::count)) {
             awaitPast(running, place(1));
         }
         assertCounted(1);
@@ -512,7 +562,7 @@ class DatabaseFaultsTest {
     @Test
     void otherDatabases_areRefusedByName() {
         DataSource oracle = FaultyDatabase.called("Oracle", database);
-        assertThatThrownBy(() -> customers.intoSql(oracle, DatabaseFaultsTest::count))
+        assertThatThrownBy(() -> intoSql(customers, oracle, this::count))
                 .hasMessageContaining("Oracle is not supported");
     }
 }

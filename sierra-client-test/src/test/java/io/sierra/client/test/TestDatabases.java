@@ -21,7 +21,7 @@ import org.mariadb.jdbc.MariaDbDataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Databases for tests of projections: H2 in memory, and servers where they are installed. */
-final class TestDatabases {
+public final class TestDatabases {
     private static final int NOT_INSTALLED = 3;
 
     /** Addresses of the servers that were started, by script; empty if one is not installed. */
@@ -30,7 +30,7 @@ final class TestDatabases {
     private TestDatabases() {}
 
     /** Opens an empty database, or skips the test if it is not there. */
-    static DataSource open(String kind) throws IOException, SQLException {
+    public static DataSource open(String kind) throws IOException, SQLException {
         return switch (kind) {
             case "H2" -> openH2();
             case "PostgreSQL" -> {
@@ -101,7 +101,7 @@ final class TestDatabases {
                 .start();
     }
 
-    static void run(DataSource database, String sql) throws SQLException {
+    public static void run(DataSource database, String sql) throws SQLException {
         try (Connection connection = database.getConnection();
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);

@@ -1,0 +1,27 @@
+package io.sierra.client.test;
+
+import io.sierra.client.Processor;
+import io.sierra.client.Processor.SqlHandler;
+import io.sierra.client.Subscription;
+import java.io.IOException;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The faults with the client's own transactions. */
+@ParameterizedClass(name = "{0}")
+@ValueSource(strings = {"H2", "PostgreSQL", "MariaDB"})
+class DatabaseFaultsTest extends DatabaseFaults {
+    DatabaseFaultsTest(String kind) throws IOException, SQLException {
+        super(kind);
+    }
+
+    @Override
+    Subscription intoSql(
+            Processor<Orders.Event> processor,
+            DataSource source,
+            SqlHandler<Orders.Event> handler) {
+        return processor.intoSql(source, handler);
+    }
+}

@@ -1,0 +1,126 @@
+package io.sierra.client;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import java.sql.Timestamp;
+import java.time.Month;
+import java.util.Calendar;
+import java.util.Date;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JacksonException.Reference;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.exc.MismatchedInputException;
+import tools.jackson.databind.exc.UnrecognizedPropertyException;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.std.ToStringSerializer;
+
+/** JSON by Jackson 3, whose packages are {@code tools.jackson}. {@link JacksonCodec} is for 2. */
+public final class Jackson3Codec implements Codec {
+    private final ObjectWriter writer;
+    private final ObjectReader reader;
+
+    /** Reads what has fields that the class lacks. */
+    private final ObjectReader passing;
+
+    /** The same, if no field of the class is missing. */
+    private final ObjectReader whole;
+
+    /** Uses the {@link #usualMapper}. */
+    public Jackson3Codec() {
+        this(usualMapper().build());
+    }
+
+    /**
+     * Uses {@code mapper}, with the exceptions that {@link JacksonCodec} makes. Besides, a number
+     * that an older event lacks is always 0.
+     */
+    public Jackson3Codec(ObjectMapper mapper) {
+        writer = mapper.writer();
+        reader =
+                mapper.reader()
+                        .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                        .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+        passing = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        whole = passing.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+    }
+
+    /**
+     * Begins a mapper that writes the bytes of Jackson 2's {@code new ObjectMapper()}. Values of
+     * {@code java.time}, which that one refuses, become ISO 8601 and keep their offsets.
+     */
+    public static JsonMapper.Builder usualMapper() {
+        JsonMapper.Builder mapper =
+                JsonMapper.builderWithJackson2Defaults()
+                        .enable(MapperFeature.DETECT_PARAMETER_NAMES)
+                        .disable(
+                                DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS,
+                                DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS,
+                                DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        JsonFormat.Value millis = JsonFormat.Value.forShape(JsonFormat.Shape.NUMBER);
+        for (Class<?> old :
+                List.of(Date.class, Timestamp.class, java.sql.Date.class, Calendar.class)) {
+            mapper.withConfigOverride(old, type -> type.setFormat(millis));
+        }
+        SimpleModule asBefore = new SimpleModule("as in Jackson 2");
+        asBefore.addSerializer(Locale.class, ToStringSerializer.instance);
+        asBefore.addSerializer(Month.class, ToStringSerializer.instance);
+        return mapper.addModule(asBefore);
+    }
+
+    @Override
+    public byte[] encode(Object value) {
+        try {
+            return writer.writeValueAsBytes(value);
+        } catch (JacksonException e) {
+            throw new IllegalArgumentException(e.getOriginalMessage(), e);
+        }
+    }
+
+    @Override
+    public <T> T decode(byte[] bytes, Class<T> type) {
+        try {
+            return read(bytes, type);
+        } catch (JacksonException e) {
+            String field =
+                    e.getPath().stream()
+                            .map(Reference::getPropertyName)
+                            .filter(Objects::nonNull)
+                            .collect(Collectors.joining("."));
+            throw new IllegalArgumentException(
+                    field.isEmpty()
+                            ? e.getOriginalMessage()
+                            : field + ": " + e.getOriginalMessage(),
+                    e);
+        }
+    }
+
+    private <T> T read(byte[] bytes, Class<T> type) {
+        try {
+            return reader.forType(type).readValue(bytes);
+        } catch (UnrecognizedPropertyException e) {
+            return readPassing(bytes, type);
+        }
+    }
+
+    private <T> T readPassing(byte[] bytes, Class<T> type) {
+        try {
+            return whole.forType(type).readValue(bytes);
+        } catch (MismatchedInputException missing) {
+            T value = passing.forType(type).readValue(bytes);
+            ObjectReader plain = reader.forType(Object.class);
+            if (RenamedField.isBetween(plain.readValue(bytes), plain.readValue(encode(value)))) {
+                throw missing;
+            }
+            return value;
+        }
+    }
+}

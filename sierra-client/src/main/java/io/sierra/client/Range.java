@@ -1,0 +1,69 @@
+package io.sierra.client;
+
+import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.id.PartitionKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events that a query reads: those of a stream, of a partition, or of a tag.
+ *
+ * @param stream null: events of several streams, numbered by their sequences
+ * @param key of the stream or the tag; null for a whole partition
+ */
+record Range(@Nullable String stream, @Nullable PartitionKey key, int partition) {
+    static Range ofStream(String stream, PartitionKey key) {
+        return new Range(stream, key, /* partition= */ -1);
+    }
+
+    static Range ofPartition(int partition) {
+        if (partition < 0) {
+            throw new IllegalArgumentException("a partition is 0 or more, not " + partition);
+        }
+        return new Range(/* stream= */ null, /* key= */ null, partition);
+    }
+
+    static Range ofTag(String tag) {
+        if (tag.isEmpty() || tag.contains("{") || tag.contains("}")) {
+            throw new IllegalArgumentException(
+                    "a tag is the text between the braces, as shop in {shop}:order-17, not \""
+                            + tag
+                            + "\"");
+        }
+        return new Range(/* stream= */ null, Append.keyOf("{" + tag + "}"), /* partition= */ -1);
+    }
+
+    boolean isStream() {
+        return stream != null;
+    }
+
+    /** The beginning of a command that reads a page. */
+    List<Object> scan(String start, String end) {
+        return new ArrayList<>(
+                stream == null
+                        ? List.of("EPSCAN", key == null ? partition : key, start, end)
+                        : List.of(
+                                "ESCAN",
+                                stream,
+                                start,
+                                end,
+                                "PARTITION_KEY",
+                                Objects.requireNonNull(key)));
+    }
+
+    long numberOf(StoredEvent event) {
+        return isStream() ? event.version() : event.sequence();
+    }
+
+    /** Whether an event that the server has sent belongs here: it does not select by tags. */
+    boolean includes(StoredEvent event) {
+        return isStream() || key == null || Append.keyOf(event.stream()).equals(key);
+    }
+
+    /** The partition that has these events. */
+    int partitionIn(SierraClient client) {
+        return key == null ? partition : key.hash() % client.partitions();
+    }
+}
