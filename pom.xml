@@ -40,6 +40,7 @@
     <module>sierra-client-test</module>
     <module>sierra-dist</module>
     <module>sierra-testcontainers</module>
+    <module>sierra-spring-boot-starter</module>
     <module>sierra-bench</module>
   </modules>
 
@@ -60,16 +61,18 @@
     <h2.version>2.5.252</h2.version>
     <hikari.version>7.1.0</hikari.version>
     <jackson.version>2.22.4</jackson.version>
+    <jackson3.version>3.1.8</jackson3.version>
     <jctools.version>4.0.7</jctools.version>
     <jedis.version>8.0.2</jedis.version>
     <jgroups.version>5.5.7.Final</jgroups.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
+    <kotlin.version>2.2.21</kotlin.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <logback.version>1.6.6</logback.version>
     <mariadb.version>3.5.11</mariadb.version>
-    <micrometer.version>1.16.7</micrometer.version>
+    <micrometer.version>1.16.9</micrometer.version>
     <!-- 4.2.19 and 4.2.20 lack some of the native artifacts. -->
     <netty.version>4.2.18.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -77,11 +80,15 @@
     <postgresql.version>42.7.15</postgresql.version>
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <!-- The oldest line that the starter is for; examples/spring has the newest. -->
+    <spring-boot.version>4.0.10</spring-boot.version>
     <spring-data-redis.version>4.1.1</spring-data-redis.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
     <!-- What Agrona, Netty and mapped files want of the JVM, so that no warning greets the user. -->
     <jvm.flags>--enable-native-access=ALL-UNNAMED --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.flags>
+    <!-- Most tests end before the optimizing compiler has paid off. Modules with simulations turn it on. -->
+    <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
   </properties>
 
   <dependencyManagement>
@@ -131,6 +138,11 @@
         <version>${jackson.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson3.version}</version>
       </dependency>
       <dependency>
         <groupId>org.junit</groupId>
@@ -361,7 +373,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>${jvm.flags} -ea -XX:+UseSerialGC</argLine>
+          <argLine>${jvm.flags} -ea -XX:+UseSerialGC ${tests.compiler}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Some test classes compute while others wait. -->
           <forkCount>2</forkCount>
@@ -420,6 +432,10 @@
             <version>3.11.0</version>
             <configuration>
               <java>
+                <includes>
+                  <include>src/*/java/**/*.java</include>
+                  <include>examples/*/src/*/java/**/*.java</include>
+                </includes>
                 <googleJavaFormat>
                   <version>${google-java-format.version}</version>
                   <style>AOSP</style>

@@ -12,6 +12,10 @@
   <name>SierraDB partitions and replication</name>
   <description>Partitions and their replication by quorum.</description>
 
+  <properties>
+    <tests.compiler>-XX:TieredStopAtLevel=4</tests.compiler>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.sierra</groupId>

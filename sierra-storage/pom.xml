@@ -12,6 +12,10 @@
   <name>SierraDB storage engine</name>
   <description>The event store without a server, for use inside a program.</description>
 
+  <properties>
+    <tests.compiler>-XX:TieredStopAtLevel=4</tests.compiler>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.sierra</groupId>

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.testcontainers.DockerClientFactory;
 
 /** The image of {@code docker/Dockerfile} with the program from this build. */
-final class BuiltImage {
+public final class BuiltImage {
     private static final String NAME = "sierradb-test";
     private static final Path DOCKER = Path.of("..", "docker");
     private static final Pattern BASE_IMAGE = Pattern.compile("(?m)^ARG \\w+_IMAGE=(.+)$");
@@ -23,7 +23,7 @@ final class BuiltImage {
     private BuiltImage() {}
 
     /** Builds the image and returns its name; skips the test with a message if it cannot. */
-    static String name() throws IOException, InterruptedException {
+    public static String name() throws IOException, InterruptedException {
         Path archive = Path.of(System.getProperty("sierra.archive", ""));
         require(
                 Files.isRegularFile(archive),

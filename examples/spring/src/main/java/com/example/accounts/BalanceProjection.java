@@ -1,0 +1,22 @@
+package com.example.accounts;
+
+import io.sierra.client.Recorded;
+import io.sierra.spring.Projection;
+import org.springframework.stereotype.Component;
+
+@Component
+class BalanceProjection {
+    private final Balances balances;
+
+    BalanceProjection(Balances balances) {
+        this.balances = balances;
+    }
+
+    @Projection(name = "balances", streams = Account.STREAMS)
+    void on(Recorded<AccountEvent> stored) {
+        String account = stored.stream().substring(Account.STREAMS.length());
+        Balance balance = balances.findById(account).orElseGet(() -> new Balance(account));
+        balance.cents += Account.change(stored.event());
+        balances.save(balance);
+    }
+}

@@ -1,0 +1,66 @@
+package io.sierra.spring;
+
+import io.sierra.client.EventName;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
+import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.beans.factory.aot.BeanFactoryInitializationAotContribution;
+import org.springframework.beans.factory.aot.BeanFactoryInitializationAotProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Tells native images of the events that beans name in their types, fields and parameters. */
+final class EventHints implements BeanFactoryInitializationAotProcessor {
+    @Override
+    public BeanFactoryInitializationAotContribution processAheadOfTime(
+            ConfigurableListableBeanFactory beans) {
+        Set<Class<?>> named = new HashSet<>();
+        for (String name : beans.getBeanDefinitionNames()) {
+            ResolvableType type = beans.getMergedBeanDefinition(name).getResolvableType();
+            Class<?> bean = ClassUtils.getUserClass(type.toClass());
+            if (!bean.getName().startsWith("org.springframework.")) {
+                collect(type, named);
+                ReflectionUtils.doWithFields(
+                        bean, field -> collect(ResolvableType.forField(field, bean), named));
+                Stream.of(
+                                bean.getDeclaredConstructors(),
+                                ReflectionUtils.getAllDeclaredMethods(bean))
+                        .flatMap(Stream::of)
+                        .flatMap(executable -> Stream.of(executable.getGenericParameterTypes()))
+                        .forEach(parameter -> collect(ResolvableType.forType(parameter), named));
+            }
+        }
+        return (generation, code) ->
+                named.forEach(type ->
+                        register(
+                                EventStores.familyOf(type),
+                                generation.getRuntimeHints().reflection()));
+    }
+
+    private static void collect(ResolvableType type, Set<Class<?>> named) {
+        named.add(type.toClass());
+        for (ResolvableType argument : type.getGenerics()) {
+            if (argument.toClass() != type.toClass()) { // E extends Enum<E> would not end
+                collect(argument, named);
+            }
+        }
+    }
+
+    /** Returns whether the type is an event, or has events below it. */
+    private static boolean register(Class<?> type, ReflectionHints hints) {
+        boolean isEvent = type.isAnnotationPresent(EventName.class);
+        for (Class<?> below :
+                type.isSealed() ? List.of(type.getPermittedSubclasses()) : List.<Class<?>>of()) {
+            isEvent |= register(below, hints);
+        }
+        if (isEvent) {
+            new BindingReflectionHintsRegistrar().registerReflectionHints(hints, type);
+        }
+        return isEvent;
+    }
+}

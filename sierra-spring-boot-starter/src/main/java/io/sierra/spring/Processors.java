@@ -1,0 +1,132 @@
+package io.sierra.spring;
+
+import io.sierra.client.Appended;
+import io.sierra.client.EventTypes;
+import io.sierra.client.ParkedEvents;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
+import io.sierra.spring.ProcessorFactory.Started;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * The {@link Projection}s and {@link Reaction}s of the application, by their names. They run as
+ * long as its context. Methods throw an {@link IllegalArgumentException} for an unknown name.
+ */
+public final class Processors implements SmartInitializingSingleton, SmartLifecycle {
+    /** Starts before the web server takes requests, and stops after it has answered the last. */
+    private static final int PHASE = DEFAULT_PHASE - 4096;
+
+    private final ConfigurableListableBeanFactory beans;
+    private final ProcessorFactory factory;
+    private final boolean isEnabled;
+    private final Map<String, Started> started = new ConcurrentSkipListMap<>();
+    private Map<String, HandlerMethod> handlers = Map.of();
+    private volatile boolean isRunning;
+
+    Processors(ConfigurableListableBeanFactory beans, ProcessorFactory factory, boolean isEnabled) {
+        this.beans = beans;
+        this.factory = factory;
+        this.isEnabled = isEnabled;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        handlers = HandlerMethods.in(beans);
+    }
+
+    @Override
+    public void start() {
+        isRunning = true; // first, so that those before one that fails are stopped
+        handlers.forEach((name, handler) -> started.put(name, factory.start(handler)));
+    }
+
+    @Override
+    public void stop() {
+        started.values().forEach(processor -> processor.subscription().close());
+        for (Started processor : started.values()) {
+            try {
+                processor.subscription().join();
+            } catch (RuntimeException e) {
+                // It has ended earlier, and the log tells why.
+            }
+        }
+        isRunning = false;
+    }
+
+    /** Stops on another thread, so that Spring gives up on a handler that hangs. */
+    @Override
+    public void stop(Runnable onStopped) {
+        Thread thread = new Thread(() -> SmartLifecycle.super.stop(onStopped), "sierra-stop");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    @Override
+    public boolean isRunning() {
+        return isRunning;
+    }
+
+    @Override
+    public boolean isAutoStartup() {
+        return isEnabled;
+    }
+
+    @Override
+    public int getPhase() {
+        return PHASE;
+    }
+
+    /** What each of them does now. */
+    public Map<String, Subscription.State> states() {
+        Map<String, Subscription.State> states = new TreeMap<>();
+        started.forEach((name, processor) -> states.put(name, processor.subscription().state()));
+        return states;
+    }
+
+    /** The events that one of them could not handle. */
+    public ParkedEvents parked(String name) {
+        return find(name).parked();
+    }
+
+    /** Waits until any instance has handled or parked an event; false if that takes too long. */
+    public boolean awaitPast(String name, Appended appended, Duration patience) {
+        return find(name).subscription().awaitPast(appended, patience);
+    }
+
+    /** The same for all events that a stream has now, such as those of a command. */
+    public boolean awaitPast(String name, String stream, Duration patience) {
+        Subscription subscription = find(name).subscription();
+        return beans
+                .getBean(SierraClient.class)
+                .store(EventTypes.raw())
+                .read(stream)
+                .backwards()
+                .limit(1)
+                .stream()
+                .map(last ->
+                        new Appended(
+                                stream,
+                                last.version(),
+                                last.partition(),
+                                last.sequence(),
+                                List.of(last.id())))
+                .allMatch(last -> subscription.awaitPast(last, patience));
+    }
+
+    private Started find(String name) {
+        Started processor = started.get(name);
+        if (processor == null) {
+            throw new IllegalArgumentException(
+                    "no processor \"%s\" is started here, only %s"
+                            .formatted(name, started.keySet()));
+        }
+        return processor;
+    }
+}

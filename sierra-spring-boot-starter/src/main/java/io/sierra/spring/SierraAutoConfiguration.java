@@ -1,0 +1,193 @@
+package io.sierra.spring;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.tracing.Tracer;
+import io.sierra.client.Codec;
+import io.sierra.client.CommandHandler;
+import io.sierra.client.Jackson3Codec;
+import io.sierra.client.ProcessorMetrics;
+import io.sierra.client.SierraClient;
+import io.sierra.client.SierraException;
+import io.sierra.client.TypedEvents;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.InjectionPoint;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.DependencyDescriptor;
+import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Fallback;
+import org.springframework.context.annotation.Scope;
+import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.module.kotlin.KotlinModule;
+
+/** The beans of the starter. Each gives way to one of the application. */
+@AutoConfiguration(
+        afterName = {
+            "org.springframework.boot.micrometer.tracing.brave.autoconfigure.BraveAutoConfiguration",
+            "org.springframework.boot.micrometer.tracing.opentelemetry.autoconfigure.OpenTelemetryTracingAutoConfiguration"
+        })
+@EnableConfigurationProperties(SierraProperties.class)
+public final class SierraAutoConfiguration {
+    private record OfProperties(
+            List<String> getNodes,
+            String getUsername,
+            @Nullable String getPassword,
+            @Nullable SslBundle getSslBundle)
+            implements SierraConnectionDetails {
+        @Override
+        public String toString() {
+            return getNodes.toString();
+        }
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    SierraConnectionDetails sierraConnectionDetails(
+            SierraProperties properties, ObjectProvider<SslBundles> bundles) {
+        String bundle = properties.sslBundle();
+        return new OfProperties(
+                properties.nodes(),
+                properties.username(),
+                properties.password(),
+                StringUtils.hasText(bundle) ? bundles.getObject().getBundle(bundle) : null);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    SierraClient sierraClient(
+            SierraConnectionDetails store, SierraProperties properties, Environment environment) {
+        String application = environment.getProperty("spring.application.name", "");
+        SierraClient.Builder client =
+                SierraClient.builder().name(URLEncoder.encode(application, StandardCharsets.UTF_8));
+        if (StringUtils.hasLength(store.getPassword())) {
+            client.login(store.getUsername(), store.getPassword());
+        }
+        if (store.getSslBundle() != null) {
+            client.tls(store.getSslBundle().createSslContext());
+        }
+        try {
+            client.nodes(store.getNodes().toArray(String[]::new)).patience(properties.patience());
+            return (properties.lazy() ? client.lazy() : client).connect();
+        } catch (IllegalArgumentException | SierraException e) {
+            throw new SierraSetupException(
+                    "There is no connection to SierraDB: " + e.getMessage(),
+                    "Check sierra.nodes, sierra.username, sierra.password, sierra.ssl-bundle and"
+                            + " sierra.patience");
+        }
+    }
+
+    /** A mapper of its own: stored events must not change with {@code spring.jackson}. */
+    @Bean
+    @ConditionalOnMissingBean
+    Codec sierraCodec() {
+        JsonMapper.Builder mapper = Jackson3Codec.usualMapper();
+        if (ClassUtils.isPresent(
+                "tools.jackson.module.kotlin.KotlinModule", getClass().getClassLoader())) {
+            Kotlin.addTo(mapper);
+        }
+        return new Jackson3Codec(mapper.build());
+    }
+
+    /** Loaded only if the application has Jackson's module. */
+    private static final class Kotlin {
+        private static void addTo(JsonMapper.Builder mapper) {
+            mapper.addModule(new KotlinModule.Builder().build());
+        }
+    }
+
+    @Bean
+    EventStores sierraEventStores(ConfigurableListableBeanFactory beans) {
+        return new EventStores(beans);
+    }
+
+    /** Fits every {@code TypedEvents<E>} that has no bean of its own. */
+    @Bean(EventStores.ANY_EVENTS)
+    @Fallback
+    @Scope(BeanDefinition.SCOPE_PROTOTYPE)
+    @SuppressWarnings("unchecked")
+    <E> TypedEvents<E> sierraEvents(EventStores stores, InjectionPoint place) {
+        return (TypedEvents<E>)
+                stores.events(
+                        ((DependencyDescriptor) place).getResolvableType().getGeneric(0).toClass());
+    }
+
+    /** Fits every {@code CommandHandler<C, S, E>} that has no bean of its own. */
+    @Bean
+    @Fallback
+    @Scope(BeanDefinition.SCOPE_PROTOTYPE)
+    @SuppressWarnings("unchecked")
+    <C, S, E> CommandHandler<C, S, E> sierraCommandHandler(
+            EventStores stores, InjectionPoint place) {
+        return (CommandHandler<C, S, E>)
+                stores.handler(((DependencyDescriptor) place).getResolvableType());
+    }
+
+    @Bean
+    Processors sierraProcessors(
+            ConfigurableListableBeanFactory beans,
+            EventStores stores,
+            SierraProperties properties) {
+        var settings = properties.processors();
+        return new Processors(
+                beans, new ProcessorFactory(beans, stores, settings), settings.enabled());
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(MeterRegistry.class)
+    static final class WithMetrics {
+        @Bean
+        ProcessorFactory.Listener sierraMetrics(ObjectProvider<MeterRegistry> registry) {
+            return processor -> registry.ifUnique(new ProcessorMetrics(processor)::bindTo);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(Tracer.class)
+    static final class WithTraces {
+        @Bean
+        @ConditionalOnBean(Tracer.class)
+        @Order(0) // before the handler that takes every observation
+        LinkedTraces sierraTraces(Tracer tracer) {
+            return new LinkedTraces(tracer);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(ConditionalOnEnabledHealthIndicator.class)
+    static final class WithHealth {
+        @Bean
+        @ConditionalOnEnabledHealthIndicator("sierra")
+        @ConditionalOnMissingBean(name = "sierraHealthIndicator")
+        SierraHealthIndicator sierraHealthIndicator(SierraClient client, Processors processors) {
+            return new SierraHealthIndicator(client, processors);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(ConditionalOnAvailableEndpoint.class)
+    static final class WithEndpoint {
+        @Bean
+        @ConditionalOnAvailableEndpoint
+        SierraEndpoint sierraEndpoint(Processors processors) {
+            return new SierraEndpoint(processors);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.sierra.spring;
+
+import io.sierra.client.ParkedEvents;
+import io.sierra.client.Subscription;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
+import org.springframework.boot.actuate.endpoint.OperationResponseBody;
+import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
+
+/** Tells what processors do and have parked, and lets them try it again. */
+@Endpoint(id = "sierra")
+final class SierraEndpoint {
+    private static final int MAX_LISTED = 1_000;
+
+    private final Processors processors;
+
+    record Report(Map<String, OfProcessor> processors) implements OperationResponseBody {}
+
+    record OfProcessor(
+            Subscription.Status status,
+            String reason,
+            int parkedCount,
+            List<ParkedEvents.Entry> parked) {}
+
+    SierraEndpoint(Processors processors) {
+        this.processors = processors;
+    }
+
+    @ReadOperation
+    Report report() {
+        Map<String, OfProcessor> all = new TreeMap<>();
+        processors
+                .states()
+                .forEach((name, state) -> {
+                    List<ParkedEvents.Entry> parked = processors.parked(name).list();
+                    all.put(
+                            name,
+                            new OfProcessor(
+                                    state.status(),
+                                    state.reason(),
+                                    parked.size(),
+                                    parked.stream().limit(MAX_LISTED).toList()));
+                });
+        return new Report(all);
+    }
+
+    @WriteOperation
+    void retry(@Selector String processor, String stream, @Nullable Boolean skipFirst) {
+        if (!processors.states().containsKey(processor)
+                || processors.parked(processor).list().stream()
+                        .noneMatch(entry -> entry.stream().equals(stream))) {
+            String reason = "no processor %s has parked stream %s".formatted(processor, stream);
+            throw new InvalidEndpointRequestException(reason, reason);
+        }
+        if (Boolean.TRUE.equals(skipFirst)) {
+            processors.parked(processor).skipFirst(stream);
+        } else {
+            processors.parked(processor).retry(stream);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.sierra.spring;
+
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription.Status;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+
+/** Down if no node answers or a processor has ended. One that waits goes on by itself. */
+record SierraHealthIndicator(SierraClient client, Processors processors)
+        implements HealthIndicator {
+    private static final int PATIENCE_SECONDS = 2;
+
+    @Override
+    public Health health() {
+        var states = processors.states();
+        Health.Builder health = Health.up().withDetail("processors", states);
+        if (states.values().stream().anyMatch(state -> state.status() == Status.ENDED)) {
+            health.down();
+        }
+        try {
+            client.command("PING").get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            health.down().withDetail("error", String.valueOf(e.getCause()));
+        } catch (TimeoutException e) {
+            health.down().withDetail("error", "no node answers");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            health.unknown();
+        }
+        return health.build();
+    }
+}

@@ -1,0 +1,54 @@
+package io.sierra.spring;
+
+import io.sierra.client.Transactions;
+import java.time.Duration;
+import javax.sql.DataSource;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Transactions of Spring for a processor: JPA, {@code JdbcClient} and jOOQ take part in them. */
+public final class SpringTransactions implements Transactions {
+    /** Added to limits: they are cut to whole seconds here, and again by Hibernate. */
+    private static final int MARGIN_SECONDS = 2;
+
+    private final DataSource database;
+    private final PlatformTransactionManager manager;
+
+    /** Uses a database and the manager of its transactions. */
+    public SpringTransactions(DataSource database, PlatformTransactionManager manager) {
+        this.database = database;
+        this.manager = manager;
+    }
+
+    @Override
+    public void run(int isolation, Duration timeLimit, Work work) {
+        TransactionTemplate template = new TransactionTemplate(manager);
+        template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        template.setIsolationLevel(isolation);
+        template.setTimeout((int) timeLimit.toSeconds() + MARGIN_SECONDS);
+        template.executeWithoutResult(status -> {
+            if (manager instanceof ResourceTransactionManager
+                    && !TransactionSynchronizationManager.hasResource(database)) {
+                throw new IllegalStateException(
+                        "%s does not manage the transactions of %s: mark a DataSource and its own manager as @Primary"
+                                .formatted(manager.getClass().getSimpleName(), database));
+            }
+            work.run(DataSourceUtils.getConnection(database), SpringTransactions::afterEnd);
+        });
+    }
+
+    private static void afterEnd(Runnable task) {
+        TransactionSynchronizationManager.registerSynchronization(
+                new TransactionSynchronization() {
+                    @Override
+                    public void afterCompletion(int status) {
+                        task.run();
+                    }
+                });
+    }
+}

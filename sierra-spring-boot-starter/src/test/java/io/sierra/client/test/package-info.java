@@ -1,0 +1,4 @@
+@NullMarked
+package io.sierra.client.test;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,199 @@
+package io.sierra.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.example.accounts.AccountsApplication;
+import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
+import io.opentelemetry.sdk.trace.data.SpanData;
+import io.sierra.client.EventTypes;
+import io.sierra.client.Recorded;
+import io.sierra.client.SierraClient;
+import io.sierra.client.TypedEvents;
+import io.sierra.client.test.TestStore;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.spring.ShopEvent.Placed;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
+import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.context.annotation.Bean;
+import org.springframework.test.annotation.DirtiesContext;
+
+/** The example as its operators see it, with requests on virtual threads. */
+@SpringBootTest(
+        classes = {AccountsApplication.class, ActuatorTest.Beans.class, ActuatorTest.Picky.class},
+        webEnvironment = WebEnvironment.RANDOM_PORT,
+        properties = {
+            "server.address=127.0.0.1",
+            "spring.threads.virtual.enabled=true",
+            "sierra.processors.retries=0",
+            "management.endpoints.web.exposure.include=health,prometheus,sierra",
+            "management.endpoint.health.show-details=always",
+            "management.tracing.sampling.probability=1",
+            "management.opentelemetry.tracing.export.schedule-delay=50ms"
+        })
+@DirtiesContext
+class ActuatorTest {
+    private static final Duration PATIENCE = StarterTest.PATIENCE;
+    private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
+
+    @AutoClose private final HttpClient http = HttpClient.newHttpClient();
+    @LocalServerPort int port;
+    @Autowired SierraClient client;
+    @Autowired TypedEvents<ShopEvent> shop;
+    @Autowired Processors processors;
+    @Autowired Picky picky;
+    @Autowired InMemorySpanExporter spans;
+
+    static class Beans {
+        @Bean
+        SierraClient store() {
+            return TestStore.open();
+        }
+
+        @Bean
+        InMemorySpanExporter spans() {
+            return InMemorySpanExporter.create();
+        }
+    }
+
+    static class Picky {
+        final List<Integer> handled = new CopyOnWriteArrayList<>();
+        volatile int least = 10;
+
+        @Projection(name = "picky", streams = "order-")
+        void on(Placed placed) {
+            if (placed.cents() < least) {
+                throw new IllegalStateException("too little");
+            }
+            handled.add(placed.cents());
+        }
+    }
+
+    private HttpResponse<String> send(String method, String path, String body)
+            throws IOException, InterruptedException {
+        return http.send(
+                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                        .header("Content-Type", "application/json")
+                        .header("traceparent", "00-" + TRACE + "-b7ad6b7169203331-01")
+                        .method(method, BodyPublishers.ofString(body))
+                        .build(),
+                BodyHandlers.ofString());
+    }
+
+    private String get(String path) throws IOException, InterruptedException {
+        return send("GET", path, "").body();
+    }
+
+    @Test
+    void parkedEvents_areListed_skipped_andTriedAgain() throws Exception {
+        shop.append(
+                "order-客户",
+                ExpectedVersion.empty(),
+                List.of(new Placed("c", 1), new Placed("c", 2)));
+        assertThat(processors.awaitPast("picky", "order-客户", PATIENCE)).isTrue();
+        assertThat(get("/actuator/sierra"))
+                .contains("\"parkedCount\":2", "\"stream\":\"order-客户\"", "too little");
+        assertThat(send("POST", "/actuator/sierra/picky", "{\"stream\":\"other\"}").statusCode())
+                .isEqualTo(400);
+        assertThat(
+                        send("POST", "/actuator/sierra/nobody", "{\"stream\":\"order-客户\"}")
+                                .statusCode())
+                .isEqualTo(400);
+
+        assertThat(
+                        send(
+                                        "POST",
+                                        "/actuator/sierra/picky",
+                                        "{\"stream\":\"order-客户\",\"skipFirst\":true}")
+                                .statusCode())
+                .isEqualTo(204);
+        await().atMost(PATIENCE)
+                .until(() -> processors.parked("picky").list().getFirst().reason() != null);
+        picky.least = 0;
+        send("POST", "/actuator/sierra/picky", "{\"stream\":\"order-客户\"}");
+        await().atMost(PATIENCE).until(() -> processors.parked("picky").list().isEmpty());
+        assertThat(picky.handled).containsExactly(2);
+    }
+
+    @Test
+    void health_isDownWhileProcessorsHaveEnded() throws Exception {
+        processors.stop();
+        assertThat(get("/actuator/health/sierra")).contains("\"status\":\"DOWN\"", "ENDED");
+        processors.start();
+        await().atMost(PATIENCE)
+                .untilAsserted(() ->
+                        assertThat(get("/actuator/health/sierra"))
+                                .contains("\"status\":\"UP\"", "balances", "RUNNING"));
+    }
+
+    @Test
+    void dashboard_asksForMetricsThatAreThere() throws Exception {
+        send("PUT", "/accounts/m/deposits/1", "{\"cents\":1}");
+        assertThat(processors.awaitPast("balances", "account-m", PATIENCE)).isTrue();
+        String dashboard = Files.readString(Path.of("../deploy/grafana/applications.json"));
+        List<String> names =
+                Pattern.compile("sierra_\\w+")
+                        .matcher(dashboard)
+                        .results()
+                        .map(MatchResult::group)
+                        .distinct()
+                        .toList();
+        String metrics = get("/actuator/prometheus");
+        assertThat(names)
+                .hasSizeGreaterThan(5)
+                .allSatisfy(name ->
+                        assertThat(metrics)
+                                .containsPattern(name + "\\{.*processor=\"balances-1\""));
+    }
+
+    @Test
+    void spansOfHandlers_linkToTheRequest_andBeginTracesOfTheirOwn() throws Exception {
+        send("PUT", "/accounts/t/deposits/1", "{\"cents\":10000}");
+        await().atMost(PATIENCE).until(() -> !linkedToTheRequest("bonus").isEmpty());
+        SpanData reaction = linkedToTheRequest("bonus").getLast();
+        assertThat(reaction.getTraceId()).isNotEqualTo(TRACE);
+        assertThat(reaction.getParentSpanContext().isValid()).isFalse();
+        assertThat(processors.awaitPast("bonus", "account-t", PATIENCE)).isTrue();
+        List<String> parents =
+                client.store(EventTypes.raw()).read("account-t").stream()
+                        .map(Recorded::metadata)
+                        .map(metadata -> metadata.entries().getOrDefault("traceparent", ""))
+                        .toList();
+        assertThat(parents)
+                .hasSize(2)
+                .first()
+                .asString()
+                .matches("00-" + TRACE + "-[0-9a-f]{16}-01");
+        await().atMost(PATIENCE)
+                .until(() ->
+                        linkedToTheRequest("bonus").stream()
+                                .anyMatch(span -> parents.getLast().contains(span.getSpanId())));
+    }
+
+    private List<SpanData> linkedToTheRequest(String name) {
+        return spans.getFinishedSpanItems().stream()
+                .filter(span -> span.getName().equals(name))
+                .filter(span ->
+                        span.getLinks().stream()
+                                .anyMatch(link -> link.getSpanContext().getTraceId().equals(TRACE)))
+                .toList();
+    }
+}

@@ -1,0 +1,210 @@
+package io.sierra.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.client.Codec;
+import io.sierra.client.CommandHandler;
+import io.sierra.client.Decider;
+import io.sierra.client.EventName;
+import io.sierra.client.EventTypes;
+import io.sierra.client.JacksonCodec;
+import io.sierra.client.RawEvent;
+import io.sierra.client.Recorded;
+import io.sierra.client.SierraClient;
+import io.sierra.client.TypedEvents;
+import io.sierra.spring.ShopEvent.Paid;
+import io.sierra.spring.ShopEvent.Placed;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
+import org.springframework.aot.test.generate.TestGenerationContext;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.aot.ApplicationContextAotGenerator;
+import org.springframework.core.io.ClassPathResource;
+
+/** What is injected, and what the application brings itself. */
+class BeansTest extends StarterTest {
+    @EventName(value = "OrderPlaced", version = 2)
+    record Priced(String customerName, int cents, String currency) {}
+
+    record Shop(
+            TypedEvents<ShopEvent> events, CommandHandler<Integer, Integer, ShopEvent> orders) {}
+
+    static class Rules {
+        @Bean
+        Decider<Integer, Integer, ShopEvent> rules() {
+            return Decider.of(
+                    0, (_, cents) -> List.of(new Placed("größe", cents)), (count, _) -> count + 1);
+        }
+
+        @Bean
+        Decider<String, Integer, ShopEvent> otherRules() {
+            return Decider.of(0, (_, _) -> List.of(new Paid()), (count, _) -> count);
+        }
+    }
+
+    static class Upcasts {
+        @Bean
+        EventTypes<Priced> pricedEvents(Codec codec) {
+            return EventTypes.of(Priced.class, codec)
+                    .upcast("OrderPlaced", 1, json -> json.put("currency", "EUR"));
+        }
+    }
+
+    static class Own {
+        @Bean
+        TypedEvents<ShopEvent> shopEvents(SierraClient client, Codec codec) {
+            return client.store(EventTypes.of(ShopEvent.class, codec))
+                    .withMetadata(given -> given.with("user", "客户"));
+        }
+
+        @Bean
+        CommandHandler<String, Integer, ShopEvent> payments(
+                TypedEvents<ShopEvent> events, Decider<String, Integer, ShopEvent> rules) {
+            return events.handler(rules).snapshots(1000, Integer.class, 1);
+        }
+    }
+
+    record Reader(TypedEvents<Priced> events) {}
+
+    record Till(CommandHandler<String, Integer, ShopEvent> payments) {}
+
+    static class Mailer {
+        final List<Placed> sent = new CopyOnWriteArrayList<>();
+
+        @Reaction(name = "mailer", streams = "order-")
+        void on(Placed placed) {
+            sent.add(placed);
+        }
+    }
+
+    @Test
+    void eventsAndHandlers_areInjectedByTheirTypes_andSpringsMapperDoesNotTouchThem() {
+        application
+                .withConfiguration(AutoConfigurations.of(JacksonAutoConfiguration.class))
+                .withPropertyValues(
+                        "spring.jackson.property-naming-strategy=SNAKE_CASE",
+                        "spring.application.name=größe 1")
+                .withUserConfiguration(Rules.class, Shop.class)
+                .run(context -> {
+                    Shop shop = context.getBean(Shop.class);
+                    assertThat(shop.orders().handle("order-1", 12).state()).isOne();
+                    assertThat(shop.events().read("order-1"))
+                            .extracting(Recorded::event)
+                            .containsExactly(new Placed("größe", 12));
+                });
+        RawEvent stored = client.store(EventTypes.raw()).read("order-1").iterator().next().event();
+        assertThat(stored.payload())
+                .isEqualTo(new JacksonCodec(new ObjectMapper()).encode(new Placed("größe", 12)));
+    }
+
+    @Test
+    void beansOfTheApplication_comeFirst() {
+        Codec codec = new JacksonCodec(new ObjectMapper());
+        application
+                .withPropertyValues("sierra.nodes=127.0.0.1:1")
+                .withBean(SierraConnectionDetails.class, () -> () -> List.of(node.address()))
+                .withBean(Codec.class, () -> codec)
+                .withUserConfiguration(
+                        Rules.class, Own.class, Upcasts.class, Shop.class, Reader.class, Till.class)
+                .run(context -> {
+                    assertThat(context).getBean(Codec.class).isSameAs(codec);
+                    assertThat(context.getBean(Till.class).payments())
+                            .isSameAs(context.getBean("payments"));
+                    assertThat(context.getBean(Shop.class).events())
+                            .isSameAs(context.getBean("shopEvents"));
+                    context.getBean(Shop.class).orders().handle("order-1", 12);
+                    Recorded<Priced> read =
+                            context.getBean(Reader.class)
+                                    .events()
+                                    .read("order-1")
+                                    .iterator()
+                                    .next();
+                    assertThat(read.event().currency()).isEqualTo("EUR");
+                    assertThat(read.metadata().entries()).containsEntry("user", "客户");
+                });
+    }
+
+    @Test
+    void reactionWithoutADatabase_getsItsOwnEvents_andGoesOnAfterARestart() {
+        var mailing =
+                application
+                        .withPropertyValues(NO_DATABASE)
+                        .withUserConfiguration(Mailer.class)
+                        .withClassLoader(
+                                new FilteredClassLoader(
+                                        "io.micrometer.core",
+                                        "io.micrometer.tracing",
+                                        "org.springframework.boot.actuate",
+                                        "org.springframework.boot.health",
+                                        "tools.jackson.module"));
+        for (int cents : new int[] {1, 2}) {
+            mailing.run(context -> {
+                append("basket-1", new Placed("c", 9));
+                awaitPast(context, "mailer", append("order-1", new Placed("c", cents), new Paid()));
+                assertThat(context.getBean(Mailer.class).sent)
+                        .containsExactly(new Placed("c", cents));
+            });
+        }
+    }
+
+    @Test
+    void processors_areLeftToOtherInstances() {
+        application
+                .withPropertyValues("sierra.processors.enabled=false")
+                .withUserConfiguration(Mailer.class)
+                .run(context -> assertThat(context.getBean(Processors.class).states()).isEmpty());
+    }
+
+    @Test
+    void dataClassesOfKotlin_areEvents() throws ClassNotFoundException {
+        Class<?> laboratory = Class.forName("samples.Laboratory");
+        application
+                .withPropertyValues(NO_DATABASE)
+                .withUserConfiguration(laboratory)
+                .run(context ->
+                        assertThat(
+                                        (CompletableFuture<?>)
+                                                ((Supplier<?>) context.getBean(laboratory)).get())
+                                .succeedsWithin(PATIENCE)
+                                .isEqualTo(true));
+    }
+
+    @Test
+    void nativeImages_areToldOfEventsAndHandlers() throws NoSuchMethodException {
+        TestGenerationContext generation = new TestGenerationContext();
+        try (var context = new AnnotationConfigApplicationContext()) {
+            context.register(Mailer.class, Reader.class);
+            new ApplicationContextAotGenerator().processAheadOfTime(context, generation);
+        }
+        RuntimeHints hints = generation.getRuntimeHints();
+        var reflection = RuntimeHintsPredicates.reflection();
+        assertThat(hints)
+                .matches(reflection.onType(ShopEvent.class))
+                .matches(reflection.onConstructorInvocation(Paid.class.getDeclaredConstructor()))
+                .matches(reflection.onMethodInvocation(Priced.class, "currency"))
+                .matches(reflection.onMethodInvocation(Mailer.class, "on"));
+    }
+
+    @Test
+    void editors_knowTheProperties() throws IOException {
+        assertThat(
+                        new ClassPathResource("META-INF/spring-configuration-metadata.json")
+                                .getContentAsString(UTF_8))
+                .contains(
+                        "\"sierra.ssl-bundle\"",
+                        "\"sierra.processors.retry-pause\"",
+                        "Addresses of the nodes");
+    }
+}

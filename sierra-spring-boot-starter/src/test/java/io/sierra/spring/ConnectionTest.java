@@ -1,0 +1,103 @@
+package io.sierra.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.client.SierraClient;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.health.contributor.Status;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.jks.JksSslStoreBundle;
+import org.springframework.boot.ssl.jks.JksSslStoreDetails;
+
+class ConnectionTest extends StarterTest {
+    private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+
+    @Test
+    void storeThatIsAway_keepsOnlyAnApplicationFromStartingThatIsNotLazy() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 50, HERE)) {
+            var away =
+                    application.withPropertyValues(
+                            "sierra.nodes=127.0.0.1:" + silent.getLocalPort(),
+                            "sierra.patience=100ms");
+            away.run(context ->
+                    assertThat(context.getBean(SierraHealthIndicator.class).health().getStatus())
+                            .isEqualTo(Status.DOWN));
+            away.withPropertyValues("sierra.lazy=false")
+                    .run(context ->
+                            assertThat(context)
+                                    .getFailure()
+                                    .hasMessageContaining("no node answers"));
+        }
+    }
+
+    @Test
+    void sslBundle_connectsByTls(@TempDir Path folder) throws Exception {
+        String keys = folder.resolve("keys.p12").toString();
+        String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
+        List<String> command =
+                List.of(
+                        keytool,
+                        "-genkeypair",
+                        "-keyalg",
+                        "EC",
+                        "-dname",
+                        "CN=db",
+                        "-ext",
+                        "san=ip:127.0.0.1",
+                        "-keystore",
+                        keys,
+                        "-storepass",
+                        "secret");
+        assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
+        SslBundle ofServer =
+                SslBundle.of(
+                        new JksSslStoreBundle(
+                                JksSslStoreDetails.forLocation(keys).withPassword("secret"), null));
+        try (ServerSocket entrance =
+                ofServer.createSslContext()
+                        .getServerSocketFactory()
+                        .createServerSocket(0, 50, HERE)) {
+            Thread.startVirtualThread(() -> forward(entrance));
+            application
+                    .withConfiguration(AutoConfigurations.of(SslAutoConfiguration.class))
+                    .withPropertyValues(
+                            "sierra.nodes=127.0.0.1:" + entrance.getLocalPort(),
+                            "sierra.ssl-bundle=store",
+                            "spring.ssl.bundle.jks.store.truststore.location=" + keys,
+                            "spring.ssl.bundle.jks.store.truststore.password=secret")
+                    .run(context ->
+                            assertThat(context.getBean(SierraClient.class).partitions())
+                                    .isEqualTo(client.partitions()));
+        }
+    }
+
+    private void forward(ServerSocket entrance) {
+        try {
+            while (true) {
+                Socket secured = entrance.accept();
+                Socket plain = new Socket(HERE, Integer.parseInt(node.address().split(":", -1)[1]));
+                Thread.startVirtualThread(() -> copy(secured, plain));
+                Thread.startVirtualThread(() -> copy(plain, secured));
+            }
+        } catch (IOException _) {
+            // The test has ended.
+        }
+    }
+
+    private static void copy(Socket from, Socket to) {
+        try (to) {
+            from.getInputStream().transferTo(to.getOutputStream());
+        } catch (IOException _) {
+            // One side has closed.
+        }
+    }
+}

@@ -1,0 +1,181 @@
+package io.sierra.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import io.sierra.client.CommandHandler;
+import io.sierra.client.Recorded;
+import io.sierra.client.TypedEvents;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Scope;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+
+/** Applications that must not start, and what they are told. */
+@SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // Spring would call them
+class MistakesTest extends StarterTest {
+    sealed interface Nameless {
+        record Happened() implements Nameless {}
+    }
+
+    record WithoutName(TypedEvents<Nameless> events) {}
+
+    record WithoutRules(CommandHandler<String, Integer, ShopEvent> orders) {}
+
+    static class WithoutDatabase {
+        @Projection(name = "a")
+        void on(ShopEvent event) {}
+    }
+
+    static class Twice {
+        @Projection(name = "größe")
+        void one(ShopEvent event) {}
+
+        @Projection(name = "größe", version = 2)
+        void two(ShopEvent event) {}
+    }
+
+    static class TwoParameters {
+        @Projection(name = "a")
+        void on(ShopEvent event, String stream) {}
+    }
+
+    static class Untyped {
+        @Projection(name = "a")
+        void on(List<Recorded<?>> events) {}
+    }
+
+    static class Later {
+        @Reaction(name = "a")
+        CompletableFuture<?> on(ShopEvent event) {
+            return new CompletableFuture<>();
+        }
+    }
+
+    static class Elsewhere {
+        @Async
+        @Reaction(name = "a")
+        void on(ShopEvent event) {}
+    }
+
+    static class Apart {
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        @Projection(name = "a")
+        void on(ShopEvent event) {}
+    }
+
+    @jakarta.transaction.Transactional(jakarta.transaction.Transactional.TxType.NOT_SUPPORTED)
+    static class Outside {
+        @Projection(name = "a")
+        void on(ShopEvent event) {}
+    }
+
+    @Transactional
+    static class Private {
+        @Projection(name = "a")
+        private void on(ShopEvent event) {}
+    }
+
+    @Scope("prototype")
+    static class Scoped {
+        @Reaction(name = "a")
+        void on(ShopEvent event) {}
+    }
+
+    static class Batch {
+        @Reaction(name = "a")
+        void on(List<ShopEvent> events) {}
+    }
+
+    static class VersionZero {
+        @Reaction(name = "a", version = 0)
+        void on(ShopEvent event) {}
+    }
+
+    @EnableTransactionManagement
+    static class Proxies {}
+
+    static Stream<Arguments> mistakes() throws ClassNotFoundException {
+        return Stream.of(
+                arguments(
+                        WithoutName.class, "Happened has no @EventName", "each with an @EventName"),
+                arguments(
+                        WithoutRules.class,
+                        "needs its rules",
+                        "Decider<java.lang.String, java.lang.Integer"),
+                arguments(
+                        WithoutDatabase.class,
+                        "there is no DataSource",
+                        "spring-boot-starter-jdbc"),
+                arguments(Twice.class, "has the name \"größe\", and so has", "its own name"),
+                arguments(TwoParameters.class, "TwoParameters.on has 2 parameters", "Give it one"),
+                arguments(Untyped.class, "does not tell the type", "Recorded<OrderEvent>"),
+                arguments(Later.class, "returns something", "void"),
+                arguments(Elsewhere.class, "is @Async", "Remove"),
+                arguments(Apart.class, "REQUIRES_NEW", "Remove"),
+                arguments(Outside.class, "NOT_SUPPORTED", "Remove"),
+                arguments(Private.class, "through the proxy", "neither private nor final"),
+                arguments(Scoped.class, "has a scope", "singleton"),
+                arguments(Batch.class, "takes a batch", "Take one event"),
+                arguments(VersionZero.class, "a version of 1 or more", "its annotation"),
+                arguments(
+                        Class.forName("samples.Suspended"),
+                        "is a suspending function",
+                        "runBlocking"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("mistakes")
+    void mistake_isExplained(Class<?> bean, String problem, String action) {
+        assertExplained(application.withUserConfiguration(Proxies.class, bean), problem, action);
+    }
+
+    @Test
+    void wrongAddress_namesTheProperty() {
+        assertExplained(
+                application.withPropertyValues("sierra.nodes=db1:port"),
+                "'db1:port' is not an address",
+                "sierra.nodes");
+    }
+
+    private static void assertExplained(
+            ApplicationContextRunner wrong, String problem, String action) {
+        wrong.run(context -> {
+            assertThat(context).hasFailed();
+            FailureAnalysis analysis =
+                    Objects.requireNonNull(
+                            new SierraSetupException.Analyzer()
+                                    .analyze(Objects.requireNonNull(context.getStartupFailure())));
+            assertThat(analysis.getDescription()).contains(problem);
+            assertThat(analysis.getAction()).contains(action);
+        });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void springBoot_printsTheExplanation(CapturedOutput output) {
+        var wrong =
+                new SpringApplicationBuilder(SierraAutoConfiguration.class, Later.class)
+                        .web(WebApplicationType.NONE);
+        assertThatThrownBy(() -> wrong.run("--sierra.nodes=" + node.address()))
+                .isInstanceOf(SierraSetupException.class);
+        assertThat(output).contains("APPLICATION FAILED TO START", "Let it return void");
+    }
+}

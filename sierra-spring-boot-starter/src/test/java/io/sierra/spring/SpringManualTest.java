@@ -1,0 +1,40 @@
+package io.sierra.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The examples of docs/spring.md are parts of sources that run in tests. */
+class SpringManualTest {
+    private static final Pattern EXAMPLE = Pattern.compile("(?ms)^```java\n(.*?)^```$");
+
+    @Test
+    void examples_areInTheExampleOrInTests() throws IOException {
+        StringBuilder sources = new StringBuilder();
+        for (String folder : List.of("../examples/spring/src", "src/test/java")) {
+            try (Stream<Path> files = Files.walk(Path.of(folder))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    sources.append(stripped(Files.readString(file)));
+                }
+            }
+        }
+        List<String> examples =
+                EXAMPLE.matcher(Files.readString(Path.of("../docs/spring.md")))
+                        .results()
+                        .map(example -> example.group(1))
+                        .toList();
+        assertThat(examples)
+                .hasSizeGreaterThan(5)
+                .allMatch(example -> sources.indexOf(stripped(example)) >= 0);
+    }
+
+    private static String stripped(String code) {
+        return code.replaceAll("\\s", "");
+    }
+}
