@@ -113,9 +113,10 @@ final class Database {
     void prepare() {
         try {
             createTables();
-        } catch (RuntimeException e) {
-            throw e;
         } catch (Exception e) {
+            if (e instanceof RuntimeException lasting && !isTransient(e)) {
+                throw lasting;
+            }
             LOG.log(Level.WARNING, "the database for processors is away: {0}", e.toString());
         }
     }

@@ -5,13 +5,17 @@ import java.sql.Timestamp;
 import java.time.Month;
 import java.util.Calendar;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JacksonException.Reference;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
@@ -116,11 +120,24 @@ public final class Jackson3Codec implements Codec {
             return whole.forType(type).readValue(bytes);
         } catch (MismatchedInputException missing) {
             T value = passing.forType(type).readValue(bytes);
-            ObjectReader plain = reader.forType(Object.class);
-            if (RenamedField.isBetween(plain.readValue(bytes), plain.readValue(encode(value)))) {
+
+            if (RenamedField.isBetween(
+                    shapeOf(reader.readTree(bytes)), shapeOf(reader.readTree(encode(value))))) {
                 throw missing;
             }
             return value;
         }
+    }
+
+    /** Maps and lists without values. The mapper's own may depend on its settings. */
+    private static Object shapeOf(JsonNode node) {
+        if (node.isArray()) {
+            return StreamSupport.stream(node.spliterator(), false)
+                    .map(Jackson3Codec::shapeOf)
+                    .toList();
+        }
+        Map<String, Object> fields = new HashMap<>();
+        node.propertyNames().forEach(name -> fields.put(name, shapeOf(node.path(name))));
+        return fields;
     }
 }

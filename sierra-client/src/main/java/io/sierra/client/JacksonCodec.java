@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonMappingException.Reference;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
@@ -11,8 +12,12 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
 
 /**
  * JSON by the application's own mapper of Jackson 2, or CBOR by a mapper for it. {@link
@@ -84,11 +89,27 @@ public final class JacksonCodec implements Codec {
             return whole.forType(type).readValue(bytes);
         } catch (MismatchedInputException missing) {
             T value = passing.forType(type).readValue(bytes);
-            ObjectReader plain = reader.forType(Object.class);
-            if (RenamedField.isBetween(plain.readValue(bytes), plain.readValue(encode(value)))) {
+
+            if (RenamedField.isBetween(
+                    shapeOf(reader.readTree(bytes)), shapeOf(reader.readTree(encode(value))))) {
                 throw missing;
             }
             return value;
         }
+    }
+
+    /** Maps and lists without values. The mapper's own may depend on its settings. */
+    private static Object shapeOf(JsonNode node) {
+        if (node.isArray()) {
+            return StreamSupport.stream(node.spliterator(), false)
+                    .map(JacksonCodec::shapeOf)
+                    .toList();
+        }
+        Map<String, Object> fields = new HashMap<>();
+        for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
+            String name = names.next();
+            fields.put(name, shapeOf(node.path(name)));
+        }
+        return fields;
     }
 }

@@ -25,7 +25,11 @@ final class PlainTransactions implements Transactions {
     public void run(int isolation, Duration timeLimit, Work work) throws SQLException {
         boolean hasFailed = true;
         try (Connection connection = connect()) {
-            run(connection, isolation, work);
+            if (isolation == USUAL_ISOLATION) {
+                run(connection, work);
+            } else {
+                runIsolated(connection, isolation, timeLimit, work);
+            }
             hasFailed = false;
         } finally {
             isDoubtful = hasFailed;
@@ -47,37 +51,52 @@ final class PlainTransactions implements Transactions {
         return connection;
     }
 
-    private static void run(Connection connection, int isolation, Work work) throws SQLException {
-        boolean isAutomatic = connection.getAutoCommit();
-        int usual = isolation == USUAL_ISOLATION ? isolation : connection.getTransactionIsolation();
-        if (isolation != usual) {
-            connection.setTransactionIsolation(isolation);
+    private static void runIsolated(
+            Connection connection, int isolation, Duration timeLimit, Work work)
+            throws SQLException {
+        int timeout = connection.getNetworkTimeout();
+        if (timeout == 0) { // asking for the level is a statement, too
+            connection.setNetworkTimeout(Runnable::run, (int) timeLimit.toMillis());
         }
+        int usual = connection.getTransactionIsolation();
+        Restoring level =
+                () -> {
+                    connection.setTransactionIsolation(usual);
+                    connection.setNetworkTimeout(Runnable::run, timeout);
+                };
+        try (level) {
+            connection.setTransactionIsolation(isolation);
+            run(connection, work);
+        }
+    }
+
+    /** Sets a connection back. If that fails, an earlier failure stays the one that is thrown. */
+    private interface Restoring extends AutoCloseable {
+        @Override
+        void close() throws SQLException;
+    }
+
+    private static void run(Connection connection, Work work) throws SQLException {
+        boolean isAutomatic = connection.getAutoCommit();
         connection.setAutoCommit(false);
         List<Runnable> afterEnd = new ArrayList<>();
+        Restoring settings =
+                () -> {
+                    afterEnd.forEach(Runnable::run);
+                    connection.setAutoCommit(isAutomatic);
+                };
         try {
             work.run(connection, afterEnd::add);
             connection.commit();
         } catch (Throwable e) {
             try {
                 connection.rollback();
-                afterEnd.forEach(Runnable::run);
-                restore(connection, isAutomatic, isolation, usual);
+                settings.close(); // not after a failed rollback: auto-commit would commit
             } catch (SQLException suppressed) {
                 e.addSuppressed(suppressed);
             }
             throw e;
         }
-        afterEnd.forEach(Runnable::run);
-        restore(connection, isAutomatic, isolation, usual);
-    }
-
-    private static void restore(
-            Connection connection, boolean isAutomatic, int isolation, int usualIsolation)
-            throws SQLException {
-        connection.setAutoCommit(isAutomatic);
-        if (isolation != usualIsolation) {
-            connection.setTransactionIsolation(usualIsolation);
-        }
+        settings.close();
     }
 }

@@ -4,7 +4,9 @@ import io.sierra.client.Worker.Retries;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,7 @@ public final class Processor<E> {
     private final String name;
 
     private String prefix = "";
+    private Map<String, Integer> versions;
     private int parallel;
     private Share share;
     private @Nullable DataSource leases;
@@ -67,6 +70,7 @@ public final class Processor<E> {
         this.calls = calls;
         this.types = types;
         this.name = name + "-" + version;
+        this.versions = types.versionsByName();
         this.share = Share.of(calls::partitions, 0, 1);
     }
 
@@ -76,6 +80,7 @@ public final class Processor<E> {
         types = other.types;
         name = other.name;
         prefix = other.prefix;
+        versions = other.versions;
         parallel = other.parallel;
         share = other.share;
         leases = other.leases;
@@ -94,6 +99,15 @@ public final class Processor<E> {
     /** Selects streams by the beginning of their names. */
     public Processor<E> streamsWithPrefix(String newPrefix) {
         return with(copy -> copy.prefix = newPrefix);
+    }
+
+    /** Selects the events of one class, or of one sealed interface among the others. */
+    public Processor<E> only(Class<? extends E> type) {
+        Map<String, Integer> selected = new HashMap<>(types.versionsByName());
+        if (selected.keySet().retainAll(types.namesOf(type)) && selected.isEmpty()) {
+            throw new IllegalArgumentException(type.getName() + " is none of these events");
+        }
+        return with(copy -> copy.versions = selected);
     }
 
     /** Sets what becomes of events that an earlier release has passed over; an error by default. */
@@ -155,7 +169,8 @@ public final class Processor<E> {
      * @param level of {@link Connection}, {@code TRANSACTION_READ_COMMITTED} or a higher one
      */
     public Processor<E> isolation(int level) {
-        if (level != Connection.TRANSACTION_READ_COMMITTED
+        if (level != Transactions.USUAL_ISOLATION
+                && level != Connection.TRANSACTION_READ_COMMITTED
                 && level != Connection.TRANSACTION_REPEATABLE_READ
                 && level != Connection.TRANSACTION_SERIALIZABLE) {
             throw new IllegalArgumentException(
@@ -260,7 +275,7 @@ public final class Processor<E> {
     }
 
     private Selection selection() {
-        return new Selection(prefix, types.versionsByName());
+        return new Selection(prefix, versions);
     }
 
     private Subscription start(ProcessorStore store, Worker<E> worker) {

@@ -35,11 +35,12 @@ final class EventHints implements BeanFactoryInitializationAotProcessor {
                         .forEach(parameter -> collect(ResolvableType.forType(parameter), named));
             }
         }
-        return (generation, code) ->
-                named.forEach(type ->
-                        register(
-                                EventStores.familyOf(type),
-                                generation.getRuntimeHints().reflection()));
+        return (generation, code) -> {
+            ReflectionHints hints = generation.getRuntimeHints().reflection();
+            named.forEach(type -> register(type, hints));
+            hints.registerTypeIfPresent(
+                    null, SierraAutoConfiguration.KOTLIN_MODULE); // for the codec
+        };
     }
 
     private static void collect(ResolvableType type, Set<Class<?>> named) {

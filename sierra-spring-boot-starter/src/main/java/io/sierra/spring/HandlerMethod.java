@@ -5,125 +5,171 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.KotlinDetector;
+import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationAttributes;
-import org.springframework.scheduling.annotation.Async;
-import org.springframework.transaction.annotation.Transactional;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
 /** A method with {@link Projection} or {@link Reaction}, and the way in which it takes events. */
 final class HandlerMethod {
-    private static final Set<String> JOINING =
-            Set.of("REQUIRED", "SUPPORTS", "MANDATORY", "NESTED");
+    private static final Set<Integer> LEAVING =
+            Set.of(
+                    Propagation.REQUIRES_NEW.value(),
+                    Propagation.NOT_SUPPORTED.value(),
+                    Propagation.NEVER.value());
 
-    /** The attributes of either annotation, which have the same. */
-    final AnnotationAttributes settings;
+    /** Attributes of either annotation; both declare the same ones. */
+    final AnnotationAttributes attributes;
 
     final boolean isProjection;
     final boolean takesBatch;
     final Class<?> eventType;
+    final TransactionAttribute transaction;
     private final boolean takesRecorded;
     private final Object bean;
+    private final Class<?> beanClass;
     private final Method method;
     private final Method invocable;
 
-    HandlerMethod(Object bean, Method method, boolean isProjection, AnnotationAttributes settings) {
+    private HandlerMethod(
+            Object bean, Method method, boolean isProjection, AnnotationAttributes attributes) {
         this.bean = bean;
+        this.beanClass = AopUtils.getTargetClass(bean);
         this.method = method;
         this.isProjection = isProjection;
-        this.settings = settings;
+        this.attributes = attributes;
+        var declared =
+                new AnnotationTransactionAttributeSource(false)
+                        .getTransactionAttribute(method, beanClass);
+        transaction =
+                isProjection && declared != null ? declared : new DefaultTransactionAttribute();
         requireCallable();
-        requireOwnTransaction();
-        ResolvableType type =
-                ResolvableType.forMethodParameter(method, 0, AopUtils.getTargetClass(bean));
+        ResolvableType type = ResolvableType.forMethodParameter(method, 0, beanClass);
         takesBatch = type.toClass() == List.class;
         type = takesBatch ? type.getGeneric(0) : type;
         takesRecorded = type.toClass() == Recorded.class;
         eventType = (takesRecorded ? type.getGeneric(0) : type).toClass();
-        require(
-                eventType != Object.class,
+        refuse(
+                eventType == Object.class,
                 "does not tell the type of its events",
                 "Name it, as in Recorded<OrderEvent>");
-        require(
-                isProjection || !takesBatch,
+        refuse(
+                takesBatch && !isProjection,
                 "takes a batch",
                 "Take one event: reactions are repeated and parked one by one");
         invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
         ReflectionUtils.makeAccessible(invocable);
     }
 
+    /** Finds those of all beans, by the names of their processors. */
+    static Map<String, HandlerMethod> findAll(ConfigurableListableBeanFactory beans) {
+        Map<String, HandlerMethod> found = new TreeMap<>();
+        for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
+            Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
+            if (type == null
+                    || type.getName().startsWith("org.springframework.")
+                    || name.startsWith("scopedTarget.")) {
+                continue;
+            }
+            for (var kind : List.of(Projection.class, Reaction.class)) {
+                MethodIntrospector.MetadataLookup<AnnotationAttributes> lookup =
+                        method ->
+                                AnnotatedElementUtils.findMergedAnnotationAttributes(
+                                        method, kind, false, false);
+                for (var annotated : MethodIntrospector.selectMethods(type, lookup).entrySet()) {
+                    var handler =
+                            new HandlerMethod(
+                                    beans.getBean(name),
+                                    annotated.getKey(),
+                                    kind == Projection.class,
+                                    annotated.getValue());
+                    handler.refuse(
+                            !beans.isSingleton(name) || handler.bean instanceof ScopedObject,
+                            "has a scope",
+                            "Make its bean a singleton: handlers run as long as the application");
+                    HandlerMethod other = found.put(handler.name(), handler);
+                    handler.refuse(
+                            other != null,
+                            "has the name \"%s\", and so has %s".formatted(handler.name(), other),
+                            "Give each its own name, or let one method take all events");
+                }
+            }
+        }
+        return found;
+    }
+
     private void requireCallable() {
-        require(
-                !KotlinDetector.isSuspendingFunction(method),
+        String atReturn = ": the position moves when it returns";
+        refuse(
+                KotlinDetector.isSuspendingFunction(method),
                 "is a suspending function",
-                "Remove suspend, and use runBlocking within it: the position moves when it"
-                        + " returns");
-        require(
-                method.getParameterCount() == 1,
+                "Remove suspend, and use runBlocking" + atReturn);
+        refuse(
+                method.getReturnType() != void.class,
+                "returns something",
+                "Let it return void" + atReturn);
+        refuse(isAnnotated("Async"), "is @Async", "Remove that" + atReturn);
+        refuse(
+                method.getParameterCount() != 1,
                 "has %d parameters".formatted(method.getParameterCount()),
                 "Give it one, such as Recorded<OrderEvent>");
-        require(
-                method.getReturnType() == void.class,
-                "returns something",
-                "Let it return void, and only when its work is done");
-        require(
-                !AnnotatedElementUtils.hasAnnotation(method, Async.class)
-                        && !AnnotatedElementUtils.hasAnnotation(
-                                AopUtils.getTargetClass(bean), Async.class),
-                "is @Async",
-                "Remove that: the position moves when it returns");
-        int modifiers = method.getModifiers();
-        require(!Modifier.isStatic(modifiers), "is static", "Make it a method of the bean");
-        boolean isHidden =
-                AopUtils.isJdkDynamicProxy(bean)
-                        ? ReflectionUtils.findMethod(
+        refuse(
+                isProjection && isAnnotated("Retryable"),
+                "is @Retryable",
+                "Remove that: the processor repeats it, after a rollback");
+        refuse(
+                LEAVING.contains(transaction.getPropagationBehavior())
+                        || StringUtils.hasText(transaction.getQualifier()),
+                "is @Transactional with a propagation or a manager of its own",
+                "Remove that: it has to run in the transaction that moves its position");
+        int hiding =
+                Modifier.STATIC
+                        | (AopUtils.isCglibProxy(bean) ? Modifier.PRIVATE | Modifier.FINAL : 0);
+        refuse(
+                (method.getModifiers() & hiding) != 0
+                        || ReflectionUtils.findMethod(
                                         bean.getClass(),
                                         method.getName(),
                                         method.getParameterTypes())
-                                == null
-                        : AopUtils.isCglibProxy(bean)
-                                && (Modifier.isPrivate(modifiers) || Modifier.isFinal(modifiers));
-        require(
-                !isHidden,
-                "cannot be called through the proxy of its bean",
-                "Make it neither private nor final, and part of the interface if the proxy has only"
-                        + " that");
+                                == null,
+                "cannot be called through its bean or the proxy of that",
+                "Remove static, private and final. With a JDK proxy, declare it in the interface");
     }
 
-    /** Refuses a projection whose changes would be committed without their position. */
-    private void requireOwnTransaction() {
-        for (var place : List.of(method, AopUtils.getTargetClass(bean))) {
-            Transactional ofSpring =
-                    AnnotatedElementUtils.findMergedAnnotation(place, Transactional.class);
-            AnnotationAttributes ofJakarta =
-                    AnnotatedElementUtils.getMergedAnnotationAttributes(
-                            place, "jakarta.transaction.Transactional");
-            Object propagation =
-                    ofSpring != null
-                            ? ofSpring.propagation()
-                            : ofJakarta != null ? ofJakarta.get("value") : null;
-            if (propagation != null) {
-                require(
-                        !isProjection || JOINING.contains(propagation.toString()),
-                        "is @Transactional with " + propagation,
-                        "Remove that: it has to run in the transaction that moves its position");
-                return;
-            }
-        }
+    /** Goes by the simple name, since several libraries have such annotations. */
+    private boolean isAnnotated(String name) {
+        return Stream.of(method, beanClass)
+                .flatMap(place ->
+                        MergedAnnotations.from(
+                                place, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+                                .stream())
+                .anyMatch(annotation -> annotation.getType().getSimpleName().equals(name));
     }
 
-    void require(boolean condition, String problem, String action) {
-        if (!condition) {
+    private void refuse(boolean isWrong, String problem, String action) {
+        if (isWrong) {
             throw new SierraSetupException(this + " " + problem, action);
         }
     }
 
     String name() {
-        return settings.getString("name");
+        return attributes.getString("name");
     }
 
     /** Calls the method with a batch, or with the only event of the list. */
@@ -138,10 +184,6 @@ final class HandlerMethod {
 
     @Override
     public String toString() {
-        return "@%s %s.%s"
-                .formatted(
-                        isProjection ? "Projection" : "Reaction",
-                        method.getDeclaringClass().getName(),
-                        method.getName());
+        return method.getDeclaringClass().getName() + "." + method.getName();
     }
 }

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * Writes W3C's {@code traceparent} into events, and links the spans of handlers to it. They are not
  * its children: a new projection handles events years after their requests.
  */
-final class LinkedTraces extends DefaultTracingObservationHandler implements Traces {
+final class LinkedTraces extends DefaultTracingObservationHandler implements TypedBeans.Traces {
     private static final String KEY = "traceparent";
     private static final Pattern PARENT =
             Pattern.compile("00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})");
@@ -28,7 +28,7 @@ final class LinkedTraces extends DefaultTracingObservationHandler implements Tra
     }
 
     @Override
-    public Metadata addTo(Metadata metadata) {
+    public Metadata apply(Metadata metadata) {
         TraceContext span = getTracer().currentTraceContext().context();
         if (span == null || span.traceId().isEmpty() || metadata.entries().containsKey(KEY)) {
             return metadata;

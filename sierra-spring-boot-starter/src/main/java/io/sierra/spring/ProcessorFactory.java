@@ -17,7 +17,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 /** Makes processors of the client that call annotated methods. */
 final class ProcessorFactory {
     private final BeanFactory beans;
-    private final EventStores stores;
+    private final TypedBeans typed;
     private final Processing settings;
 
     record Started(Subscription subscription, ParkedEvents parked) {}
@@ -34,9 +34,9 @@ final class ProcessorFactory {
         }
     }
 
-    ProcessorFactory(BeanFactory beans, EventStores stores, Processing settings) {
+    ProcessorFactory(BeanFactory beans, TypedBeans typed, Processing settings) {
         this.beans = beans;
-        this.stores = stores;
+        this.typed = typed;
         this.settings = settings;
     }
 
@@ -47,7 +47,7 @@ final class ProcessorFactory {
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new SierraSetupException(
                     handler + " cannot start: " + e.getMessage(),
-                    "Correct that in its annotation, in sierra.processors or in the database");
+                    "Check the annotation, sierra.processors and the database");
         }
         Subscription subscription = started.subscription();
         beans.getBeanProvider(Listener.class)
@@ -56,12 +56,14 @@ final class ProcessorFactory {
     }
 
     private Processor<Object> describe(HandlerMethod handler) {
-        return stores.events(EventStores.familyOf(handler.eventType))
-                .processor(handler.name(), handler.settings.getNumber("version"))
-                .streamsWithPrefix(handler.settings.getString("streams"))
-                .parallel(handler.settings.getNumber("parallel"))
-                .missedEvents(handler.settings.getEnum("missedEvents"))
+        return typed.including(handler.eventType)
+                .processor(handler.name(), handler.attributes.getNumber("version"))
+                .only(handler.eventType)
+                .streamsWithPrefix(handler.attributes.getString("streams"))
+                .parallel(handler.attributes.getNumber("parallel"))
+                .missedEvents(handler.attributes.getEnum("missedEvents"))
                 .retry(settings.retries(), settings.retryPause())
+                .isolation(handler.transaction.getIsolationLevel())
                 .timeLimit(settings.timeLimit());
     }
 
@@ -74,7 +76,7 @@ final class ProcessorFactory {
             return new Started(processor.forEach(single), processor.parked());
         }
         DataSource database =
-                only(
+                uniqueBean(
                         DataSource.class,
                         handler,
                         handler.isProjection
@@ -90,14 +92,14 @@ final class ProcessorFactory {
                         .getIfAvailable(() ->
                                 new SpringTransactions(
                                         database,
-                                        only(PlatformTransactionManager.class, handler, "")));
+                                        uniqueBean(PlatformTransactionManager.class, handler, "")));
         return new Started(
                 shared.intoSql(
                         transactions, (connection, events) -> handle(handler, events, registry)),
                 shared.parked(database));
     }
 
-    private <T> T only(Class<T> type, HandlerMethod handler, String otherWay) {
+    private <T> T uniqueBean(Class<T> type, HandlerMethod handler, String alternative) {
         return beans.getBeanProvider(type)
                 .getIfUnique(() -> {
                     throw new SierraSetupException(
@@ -105,24 +107,20 @@ final class ProcessorFactory {
                                     .formatted(handler, type.getSimpleName()),
                             "Add spring-boot-starter-jdbc or -data-jpa and a driver, or mark one"
                                     + " bean as @Primary"
-                                    + otherWay);
+                                    + alternative);
                 });
     }
 
     private static void handle(
             HandlerMethod handler, List<Recorded<Object>> events, ObservationRegistry registry)
             throws Exception {
-        List<Recorded<Object>> own =
-                events.stream()
-                        .filter(stored -> handler.eventType.isInstance(stored.event()))
-                        .toList();
-        int step = handler.takesBatch ? own.size() : 1;
-        for (int first = 0; first < own.size(); first += step) {
-            List<Recorded<Object>> part = own.subList(first, first + step);
+        int step = handler.takesBatch ? events.size() : 1;
+        for (int first = 0; first < events.size(); first += step) {
+            List<Recorded<Object>> part = events.subList(first, first + step);
             Observation.createNotStarted("sierra.handler", () -> new Call(part), registry)
                     .contextualName(handler.name())
                     .lowCardinalityKeyValue(
-                            "processor", handler.name() + "-" + handler.settings.get("version"))
+                            "processor", handler.name() + "-" + handler.attributes.get("version"))
                     .observeChecked(() -> handler.call(part));
         }
     }

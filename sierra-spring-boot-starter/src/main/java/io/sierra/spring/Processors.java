@@ -38,13 +38,16 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
 
     @Override
     public void afterSingletonsInstantiated() {
-        handlers = HandlerMethods.in(beans);
+        handlers = HandlerMethod.findAll(beans);
     }
 
     @Override
     public void start() {
-        isRunning = true; // first, so that those before one that fails are stopped
-        handlers.forEach((name, handler) -> started.put(name, factory.start(handler)));
+        // Set first, so that Spring stops the started ones if a later one fails.
+        isRunning = isEnabled;
+        if (isEnabled) {
+            handlers.forEach((name, handler) -> started.put(name, factory.start(handler)));
+        }
     }
 
     @Override
@@ -74,23 +77,18 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
     }
 
     @Override
-    public boolean isAutoStartup() {
-        return isEnabled;
-    }
-
-    @Override
     public int getPhase() {
         return PHASE;
     }
 
-    /** What each of them does now. */
+    /** State of each processor, by name. */
     public Map<String, Subscription.State> states() {
         Map<String, Subscription.State> states = new TreeMap<>();
         started.forEach((name, processor) -> states.put(name, processor.subscription().state()));
         return states;
     }
 
-    /** The events that one of them could not handle. */
+    /** Events that a processor has parked. */
     public ParkedEvents parked(String name) {
         return find(name).parked();
     }
@@ -100,7 +98,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
         return find(name).subscription().awaitPast(appended, patience);
     }
 
-    /** The same for all events that a stream has now, such as those of a command. */
+    /** Waits for the last event that a stream has now; false if it has none. */
     public boolean awaitPast(String name, String stream, Duration patience) {
         Subscription subscription = find(name).subscription();
         return beans
@@ -117,7 +115,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
                                 last.partition(),
                                 last.sequence(),
                                 List.of(last.id())))
-                .allMatch(last -> subscription.awaitPast(last, patience));
+                .anyMatch(last -> subscription.awaitPast(last, patience));
     }
 
     private Started find(String name) {

@@ -23,13 +23,10 @@ public @interface Projection {
     /** A new version has positions of its own, and begins with the first event. */
     int version() default 1;
 
-    /** Beginning of the names of the streams; empty: all. */
+    /** Prefix of the stream names; empty selects all. */
     String streams() default "";
 
-    /**
-     * Transactions at a time in each instance. With more than 1 the method must not read what it
-     * changes.
-     */
+    /** Transactions at a time in each instance; 1 means one in all instances together. */
     int parallel() default 1;
 
     /** Fate of events that an earlier release has passed over. */

@@ -23,7 +23,7 @@ public @interface Reaction {
     /** A new version has positions of its own, and begins with the first event. */
     int version() default 1;
 
-    /** Beginning of the names of the streams; empty: all. */
+    /** Prefix of the stream names; empty selects all. */
     String streams() default "";
 
     /** Streams that each instance handles at a time. */

@@ -38,7 +38,7 @@ import org.springframework.util.StringUtils;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.module.kotlin.KotlinModule;
 
-/** The beans of the starter. Each gives way to one of the application. */
+/** The beans of the starter. Client, codec, events and handlers give way to the application's. */
 @AutoConfiguration(
         afterName = {
             "org.springframework.boot.micrometer.tracing.brave.autoconfigure.BraveAutoConfiguration",
@@ -46,7 +46,9 @@ import tools.jackson.module.kotlin.KotlinModule;
         })
 @EnableConfigurationProperties(SierraProperties.class)
 public final class SierraAutoConfiguration {
-    private record OfProperties(
+    static final String KOTLIN_MODULE = "tools.jackson.module.kotlin.KotlinModule";
+
+    private record PropertiesConnectionDetails(
             List<String> getNodes,
             String getUsername,
             @Nullable String getPassword,
@@ -63,7 +65,7 @@ public final class SierraAutoConfiguration {
     SierraConnectionDetails sierraConnectionDetails(
             SierraProperties properties, ObjectProvider<SslBundles> bundles) {
         String bundle = properties.sslBundle();
-        return new OfProperties(
+        return new PropertiesConnectionDetails(
                 properties.nodes(),
                 properties.username(),
                 properties.password(),
@@ -99,8 +101,7 @@ public final class SierraAutoConfiguration {
     @ConditionalOnMissingBean
     Codec sierraCodec() {
         JsonMapper.Builder mapper = Jackson3Codec.usualMapper();
-        if (ClassUtils.isPresent(
-                "tools.jackson.module.kotlin.KotlinModule", getClass().getClassLoader())) {
+        if (ClassUtils.isPresent(KOTLIN_MODULE, getClass().getClassLoader())) {
             Kotlin.addTo(mapper);
         }
         return new Jackson3Codec(mapper.build());
@@ -114,18 +115,18 @@ public final class SierraAutoConfiguration {
     }
 
     @Bean
-    EventStores sierraEventStores(ConfigurableListableBeanFactory beans) {
-        return new EventStores(beans);
+    TypedBeans sierraTypedBeans(ConfigurableListableBeanFactory beans) {
+        return new TypedBeans(beans);
     }
 
     /** Fits every {@code TypedEvents<E>} that has no bean of its own. */
-    @Bean(EventStores.ANY_EVENTS)
+    @Bean(TypedBeans.ANY_EVENTS)
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     @SuppressWarnings("unchecked")
-    <E> TypedEvents<E> sierraEvents(EventStores stores, InjectionPoint place) {
+    <E> TypedEvents<E> sierraEvents(TypedBeans typed, InjectionPoint place) {
         return (TypedEvents<E>)
-                stores.events(
+                typed.open(
                         ((DependencyDescriptor) place).getResolvableType().getGeneric(0).toClass());
     }
 
@@ -134,20 +135,17 @@ public final class SierraAutoConfiguration {
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     @SuppressWarnings("unchecked")
-    <C, S, E> CommandHandler<C, S, E> sierraCommandHandler(
-            EventStores stores, InjectionPoint place) {
+    <C, S, E> CommandHandler<C, S, E> sierraCommandHandler(TypedBeans typed, InjectionPoint place) {
         return (CommandHandler<C, S, E>)
-                stores.handler(((DependencyDescriptor) place).getResolvableType());
+                typed.handler(((DependencyDescriptor) place).getResolvableType());
     }
 
     @Bean
     Processors sierraProcessors(
-            ConfigurableListableBeanFactory beans,
-            EventStores stores,
-            SierraProperties properties) {
+            ConfigurableListableBeanFactory beans, TypedBeans typed, SierraProperties properties) {
         var settings = properties.processors();
         return new Processors(
-                beans, new ProcessorFactory(beans, stores, settings), settings.enabled());
+                beans, new ProcessorFactory(beans, typed, settings), settings.enabled());
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -164,7 +162,7 @@ public final class SierraAutoConfiguration {
     static final class WithTraces {
         @Bean
         @ConditionalOnBean(Tracer.class)
-        @Order(0) // before the handler that takes every observation
+        @Order(0) // precedes the default handler, which accepts every observation
         LinkedTraces sierraTraces(Tracer tracer) {
             return new LinkedTraces(tracer);
         }

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
 import org.springframework.boot.ssl.SslBundle;
 
-/** Place of the store and the way in. A bean of this type replaces the properties for them. */
+/** Addresses, login and TLS. A bean of this type replaces those properties. */
 public interface SierraConnectionDetails extends ConnectionDetails {
     /** Addresses as {@code host:port}. */
     List<String> getNodes();

@@ -20,9 +20,9 @@ final class SierraEndpoint {
 
     private final Processors processors;
 
-    record Report(Map<String, OfProcessor> processors) implements OperationResponseBody {}
+    record Report(Map<String, ProcessorReport> processors) implements OperationResponseBody {}
 
-    record OfProcessor(
+    record ProcessorReport(
             Subscription.Status status,
             String reason,
             int parkedCount,
@@ -34,14 +34,14 @@ final class SierraEndpoint {
 
     @ReadOperation
     Report report() {
-        Map<String, OfProcessor> all = new TreeMap<>();
+        Map<String, ProcessorReport> all = new TreeMap<>();
         processors
                 .states()
                 .forEach((name, state) -> {
                     List<ParkedEvents.Entry> parked = processors.parked(name).list();
                     all.put(
                             name,
-                            new OfProcessor(
+                            new ProcessorReport(
                                     state.status(),
                                     state.reason(),
                                     parked.size(),

@@ -13,7 +13,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Transactions of Spring for a processor: JPA, {@code JdbcClient} and jOOQ take part in them. */
 public final class SpringTransactions implements Transactions {
-    /** Added to limits: they are cut to whole seconds here, and again by Hibernate. */
+    /** Covers two roundings down to whole seconds: ours and Hibernate's. */
     private static final int MARGIN_SECONDS = 2;
 
     private final DataSource database;
@@ -45,6 +45,11 @@ public final class SpringTransactions implements Transactions {
     private static void afterEnd(Runnable task) {
         TransactionSynchronizationManager.registerSynchronization(
                 new TransactionSynchronization() {
+                    @Override
+                    public int getOrder() {
+                        return HIGHEST_PRECEDENCE; // before the connection is released
+                    }
+
                     @Override
                     public void afterCompletion(int status) {
                         task.run();

@@ -2,6 +2,7 @@ package io.sierra.spring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.Codec;
@@ -12,7 +13,6 @@ import io.sierra.client.EventTypes;
 import io.sierra.client.JacksonCodec;
 import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
-import io.sierra.client.SierraClient;
 import io.sierra.client.TypedEvents;
 import io.sierra.spring.ShopEvent.Paid;
 import io.sierra.spring.ShopEvent.Placed;
@@ -20,18 +20,22 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
 import org.springframework.aot.test.generate.TestGenerationContext;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.aot.ApplicationContextAotGenerator;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.io.ClassPathResource;
+import tools.jackson.module.kotlin.KotlinModule;
 
 /** What is injected, and what the application brings itself. */
 class BeansTest extends StarterTest {
@@ -64,9 +68,8 @@ class BeansTest extends StarterTest {
 
     static class Own {
         @Bean
-        TypedEvents<ShopEvent> shopEvents(SierraClient client, Codec codec) {
-            return client.store(EventTypes.of(ShopEvent.class, codec))
-                    .withMetadata(given -> given.with("user", "客户"));
+        TypedEvents<ShopEvent> shopEvents(TypedEvents<ShopEvent> usual) {
+            return usual.withMetadata(given -> given.with("user", "客户"));
         }
 
         @Bean
@@ -159,12 +162,73 @@ class BeansTest extends StarterTest {
         }
     }
 
+    static class WiderMailer {
+        @Reaction(name = "mailer", streams = "order-")
+        void on(ShopEvent event) {}
+    }
+
+    @Test
+    void parameterThatBecomesWider_missesNoEventSilently() {
+        var mailing = application.withPropertyValues(NO_DATABASE);
+        mailing.withUserConfiguration(Mailer.class)
+                .run(context ->
+                        awaitPast(
+                                context,
+                                "mailer",
+                                append("order-1", new Paid(), new Placed("c", 1))));
+        mailing.withUserConfiguration(WiderMailer.class)
+                .run(context ->
+                        await().atMost(PATIENCE)
+                                .until(() ->
+                                        context.getBean(Processors.class)
+                                                .states()
+                                                .toString()
+                                                .contains("MissedEventsException")));
+    }
+
+    @Test
+    void handlerOfOneEvent_usesTheTypesOfItsSealedInterface() {
+        AtomicInteger decoded = new AtomicInteger();
+        Codec counting =
+                new Codec() {
+                    @Override
+                    public byte[] encode(Object value) {
+                        return new byte[0];
+                    }
+
+                    @Override
+                    public <T> T decode(byte[] bytes, Class<T> type) {
+                        return type.cast(new Placed("own", decoded.incrementAndGet()));
+                    }
+                };
+        application
+                .withPropertyValues(NO_DATABASE)
+                .withUserConfiguration(Mailer.class)
+                .withBean(
+                        "shopTypes",
+                        EventTypes.class,
+                        () -> EventTypes.of(ShopEvent.class, counting),
+                        bean ->
+                                ((RootBeanDefinition) bean)
+                                        .setTargetType(
+                                                ResolvableType.forClassWithGenerics(
+                                                        EventTypes.class, ShopEvent.class)))
+                .run(context -> {
+                    awaitPast(context, "mailer", append("order-1", new Paid(), new Placed("c", 7)));
+                    assertThat(context.getBean(Mailer.class).sent)
+                            .containsExactly(new Placed("own", 1));
+                });
+    }
+
     @Test
     void processors_areLeftToOtherInstances() {
         application
                 .withPropertyValues("sierra.processors.enabled=false")
                 .withUserConfiguration(Mailer.class)
-                .run(context -> assertThat(context.getBean(Processors.class).states()).isEmpty());
+                .run(context -> {
+                    context.start();
+                    assertThat(context.getBean(Processors.class).states()).isEmpty();
+                });
     }
 
     @Test
@@ -185,13 +249,14 @@ class BeansTest extends StarterTest {
     void nativeImages_areToldOfEventsAndHandlers() throws NoSuchMethodException {
         TestGenerationContext generation = new TestGenerationContext();
         try (var context = new AnnotationConfigApplicationContext()) {
-            context.register(Mailer.class, Reader.class);
+            context.register(Mailer.class, Reader.class, WiderMailer.class);
             new ApplicationContextAotGenerator().processAheadOfTime(context, generation);
         }
         RuntimeHints hints = generation.getRuntimeHints();
         var reflection = RuntimeHintsPredicates.reflection();
         assertThat(hints)
                 .matches(reflection.onType(ShopEvent.class))
+                .matches(reflection.onType(KotlinModule.class))
                 .matches(reflection.onConstructorInvocation(Paid.class.getDeclaredConstructor()))
                 .matches(reflection.onMethodInvocation(Priced.class, "currency"))
                 .matches(reflection.onMethodInvocation(Mailer.class, "on"));

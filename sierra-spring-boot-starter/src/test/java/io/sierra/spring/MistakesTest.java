@@ -23,6 +23,8 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Scope;
+import org.springframework.context.annotation.ScopedProxyMode;
+import org.springframework.resilience.annotation.Retryable;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
@@ -93,7 +95,19 @@ class MistakesTest extends StarterTest {
         private void on(ShopEvent event) {}
     }
 
-    @Scope("prototype")
+    static class OtherDatabase {
+        @Transactional("readModels")
+        @Projection(name = "a")
+        void on(ShopEvent event) {}
+    }
+
+    static class Repeated {
+        @Retryable
+        @Projection(name = "a")
+        void on(ShopEvent event) {}
+    }
+
+    @Scope(value = "prototype", proxyMode = ScopedProxyMode.TARGET_CLASS)
     static class Scoped {
         @Reaction(name = "a")
         void on(ShopEvent event) {}
@@ -129,9 +143,11 @@ class MistakesTest extends StarterTest {
                 arguments(Untyped.class, "does not tell the type", "Recorded<OrderEvent>"),
                 arguments(Later.class, "returns something", "void"),
                 arguments(Elsewhere.class, "is @Async", "Remove"),
-                arguments(Apart.class, "REQUIRES_NEW", "Remove"),
-                arguments(Outside.class, "NOT_SUPPORTED", "Remove"),
-                arguments(Private.class, "through the proxy", "neither private nor final"),
+                arguments(Apart.class, "a propagation", "Remove"),
+                arguments(OtherDatabase.class, "a manager of its own", "Remove"),
+                arguments(Repeated.class, "is @Retryable", "after a rollback"),
+                arguments(Outside.class, "a propagation", "Remove"),
+                arguments(Private.class, "cannot be called", "private and final"),
                 arguments(Scoped.class, "has a scope", "singleton"),
                 arguments(Batch.class, "takes a batch", "Take one event"),
                 arguments(VersionZero.class, "a version of 1 or more", "its annotation"),

@@ -38,6 +38,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
 
 class ProjectionTest extends StarterTest {
@@ -72,14 +73,15 @@ class ProjectionTest extends StarterTest {
             this.jooq = jooq;
         }
 
-        @Transactional
+        @Transactional(isolation = Isolation.SERIALIZABLE)
         @Projection(name = "客户")
         void on(Recorded<Placed> stored) throws IOException {
             Sale sale = new Sale();
             sale.stream = stored.stream();
             entities.persist(sale);
             entities.flush();
-            jdbc.sql("INSERT INTO sales VALUES ('JdbcClient')").update();
+            jdbc.sql("INSERT INTO sales VALUES (current_setting('transaction_isolation'))")
+                    .update();
             jooq.execute("INSERT INTO sales VALUES ('jOOQ')");
             if (calls.incrementAndGet() < 3) {
                 throw new IOException("Spring would commit after a checked exception");
@@ -151,7 +153,7 @@ class ProjectionTest extends StarterTest {
                 .withUserConfiguration(Everywhere.class)
                 .run(context -> awaitPast(context, "客户", append("größe", new Placed("c", 1))));
         assertThat(sql.sql("SELECT stream FROM sales").query(String.class).list())
-                .containsExactlyInAnyOrder("größe", "JdbcClient", "jOOQ");
+                .containsExactlyInAnyOrder("größe", "serializable", "jOOQ");
     }
 
     @Test

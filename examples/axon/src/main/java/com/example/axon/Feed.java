@@ -89,8 +89,8 @@ final class Feed implements AutoCloseable {
             }
             while (next < end.get()) {
                 List<Recorded<RawEvent>> page = all.from(next).limit(PAGE_EVENTS).stream().toList();
-                if (page.isEmpty()) { // this node is behind the subscription's, so no news will
-                    // come
+                if (page.isEmpty()) {
+                    // Polls: this node lags behind the subscription's, so no notice will come.
                     wakeSoon();
                     break;
                 }

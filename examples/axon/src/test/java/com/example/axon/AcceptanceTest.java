@@ -18,13 +18,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Axon's own tests for engines. On a server each needs an empty partition. */
 class AcceptanceTest extends AggregateBasedStorageEngineTestSuite<SierraEventStorageEngine> {
-    private static final String WRONG =
+    private static final String EXCLUDED_TEST =
             "sourcingAnEmptyEventStoreReturnsAnExpectedConsistencyMarker()";
 
     @RegisterExtension
     static final ExecutionCondition EXCLUDED =
             test ->
-                    test.getDisplayName().equals(WRONG)
+                    test.getDisplayName().equals(EXCLUDED_TEST)
                             ? ConditionEvaluationResult.disabled(
                                     "demands a marker that Axon has called a bug and mended in"
                                             + " 5.0.5 (#4437)")

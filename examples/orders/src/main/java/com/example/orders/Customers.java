@@ -21,8 +21,8 @@ final class Customers {
             connection
                     .createStatement()
                     .execute(
-                            "CREATE TABLE IF NOT EXISTS orders"
-                                    + " (id VARCHAR(64) PRIMARY KEY, customer VARCHAR(255), total DECIMAL(20, 2))");
+                            "CREATE TABLE IF NOT EXISTS orders (id VARCHAR(64) PRIMARY KEY,"
+                                    + " customer VARCHAR(255), total DECIMAL(20, 2))");
         }
         events.processor("orders", 1).streamsWithPrefix("{").intoSql(database, Customers::insert);
     }
@@ -48,7 +48,8 @@ final class Customers {
         try (Connection connection = database.getConnection();
                 PreparedStatement query =
                         connection.prepareStatement(
-                                "SELECT COUNT(*), COALESCE(SUM(total), 0) FROM orders WHERE customer = ?")) {
+                                "SELECT COUNT(*), COALESCE(SUM(total), 0) FROM orders WHERE"
+                                        + " customer = ?")) {
             query.setString(1, customer);
             ResultSet row = query.executeQuery();
             row.next();

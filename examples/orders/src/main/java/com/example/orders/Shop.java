@@ -86,7 +86,8 @@ final class Shop {
     }
 
     private void command(HttpExchange request) throws IOException {
-        String[] path = request.getRequestURI().getPath().split("/", -1); // "", orders, 17, payments
+        // Parts such as "", orders, 17, payments.
+        String[] path = request.getRequestURI().getPath().split("/", -1);
         if (path.length < 3) {
             answer(request, 404, Map.of("error", "which order? /orders/17"));
             return;
@@ -95,7 +96,8 @@ final class Shop {
         CommandId id = CommandId.of(key == null ? UUID.randomUUID().toString() : key);
         try {
             if (path.length == 3) {
-                orders.place(path[2], JSON.readValue(request.getRequestBody(), OrderPlaced.class), id);
+                orders.place(
+                        path[2], JSON.readValue(request.getRequestBody(), OrderPlaced.class), id);
                 answer(request, 201, Map.of("order", path[2]));
             } else {
                 Pay pay = JSON.readValue(request.getRequestBody(), Pay.class);

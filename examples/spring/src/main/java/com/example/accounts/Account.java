@@ -6,7 +6,7 @@ import com.example.accounts.AccountEvent.Withdrawn;
 
 /** What the rules know of an account. */
 record Account(long cents, boolean hasBonus) {
-    static final String STREAMS = "account-";
+    static final String PREFIX = "account-";
 
     /** The amount by which an event changes the balance. */
     static long change(AccountEvent event) {

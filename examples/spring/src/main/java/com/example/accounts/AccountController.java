@@ -44,7 +44,7 @@ class AccountController {
     }
 
     private Amount handle(String account, AccountCommand command, CommandId id) {
-        var outcome = accounts.handle(Account.STREAMS + account, command, id, Metadata.NONE);
+        var outcome = accounts.handle(Account.PREFIX + account, command, id, Metadata.NONE);
         return new Amount(outcome.state().cents());
     }
 

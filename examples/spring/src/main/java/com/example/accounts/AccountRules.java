@@ -1,6 +1,7 @@
 package com.example.accounts;
 
 import com.example.accounts.AccountCommand.Deposit;
+import com.example.accounts.AccountCommand.GrantBonus;
 import com.example.accounts.AccountCommand.Withdraw;
 import com.example.accounts.AccountEvent.BonusGranted;
 import com.example.accounts.AccountEvent.Deposited;
@@ -34,7 +35,8 @@ class AccountRules implements Decider<AccountCommand, Account, AccountEvent> {
         if (command instanceof Withdraw withdraw) {
             return List.of(new Withdrawn(upTo(account.cents(), withdraw.cents())));
         }
-        return account.hasBonus() ? List.of() : List.of(new BonusGranted(BONUS_CENTS));
+        boolean isDue = command instanceof GrantBonus && !account.hasBonus();
+        return isDue ? List.of(new BonusGranted(BONUS_CENTS)) : List.of();
     }
 
     private static long upTo(long most, long cents) {

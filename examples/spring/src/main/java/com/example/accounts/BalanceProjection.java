@@ -12,9 +12,9 @@ class BalanceProjection {
         this.balances = balances;
     }
 
-    @Projection(name = "balances", streams = Account.STREAMS)
+    @Projection(name = "balances", streams = Account.PREFIX)
     void on(Recorded<AccountEvent> stored) {
-        String account = stored.stream().substring(Account.STREAMS.length());
+        String account = stored.stream().substring(Account.PREFIX.length());
         Balance balance = balances.findById(account).orElseGet(() -> new Balance(account));
         balance.cents += Account.change(stored.event());
         balances.save(balance);

@@ -17,7 +17,7 @@ class SaversBonus {
         this.accounts = accounts;
     }
 
-    @Reaction(name = "bonus", streams = Account.STREAMS)
+    @Reaction(name = "bonus", streams = Account.PREFIX)
     void on(Recorded<Deposited> stored) {
         if (stored.event().cents() >= 10_000) {
             CommandId id = CommandId.causedBy("bonus", stored);

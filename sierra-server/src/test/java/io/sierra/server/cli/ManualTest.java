@@ -31,6 +31,7 @@ class ManualTest {
                     "sierra-dist/src",
                     "sierra-protocol/src",
                     "sierra-server/src",
+                    "sierra-spring-boot-starter/src",
                     "sierra-storage/src",
                     "sierra-testcontainers/src");
     private static final Pattern LINK = Pattern.compile("\\[([^\\]]*)]\\(([^)#]*)#?([^)]*)\\)");

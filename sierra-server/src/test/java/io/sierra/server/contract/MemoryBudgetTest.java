@@ -146,10 +146,8 @@ class MemoryBudgetTest {
             }
         }
         for (int i = 0; i < 30; i++) {
-            RespClient client = connect(4096);
-            for (int scan = 0; scan < 20; scan++) {
-                client.send("ESCAN", "s", "-", "+");
-            }
+            // In one write: the server may close the connection before a second one.
+            connect(4096).sendRaw("ESCAN s - +\r\n".repeat(20));
         }
 
         int closed = 0;
