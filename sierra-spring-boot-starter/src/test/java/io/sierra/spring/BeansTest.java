@@ -20,20 +20,17 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
 import org.springframework.aot.test.generate.TestGenerationContext;
-import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.aot.ApplicationContextAotGenerator;
-import org.springframework.core.ResolvableType;
 import org.springframework.core.io.ClassPathResource;
 import tools.jackson.module.kotlin.KotlinModule;
 
@@ -186,33 +183,31 @@ class BeansTest extends StarterTest {
                                                 .contains("MissedEventsException")));
     }
 
+    static class OwnTypes {
+        @Bean
+        EventTypes<ShopEvent> shopTypes() {
+            return EventTypes.of(ShopEvent.class, new OwnCodec());
+        }
+    }
+
+    static class OwnCodec implements Codec {
+
+        @Override
+        public byte[] encode(Object value) {
+            return new byte[0];
+        }
+
+        @Override
+        public <T> T decode(byte[] bytes, Class<T> type) {
+            return type.cast(new Placed("own", 1));
+        }
+    }
+
     @Test
     void handlerOfOneEvent_usesTheTypesOfItsSealedInterface() {
-        AtomicInteger decoded = new AtomicInteger();
-        Codec counting =
-                new Codec() {
-                    @Override
-                    public byte[] encode(Object value) {
-                        return new byte[0];
-                    }
-
-                    @Override
-                    public <T> T decode(byte[] bytes, Class<T> type) {
-                        return type.cast(new Placed("own", decoded.incrementAndGet()));
-                    }
-                };
         application
                 .withPropertyValues(NO_DATABASE)
-                .withUserConfiguration(Mailer.class)
-                .withBean(
-                        "shopTypes",
-                        EventTypes.class,
-                        () -> EventTypes.of(ShopEvent.class, counting),
-                        bean ->
-                                ((RootBeanDefinition) bean)
-                                        .setTargetType(
-                                                ResolvableType.forClassWithGenerics(
-                                                        EventTypes.class, ShopEvent.class)))
+                .withUserConfiguration(Mailer.class, OwnTypes.class)
                 .run(context -> {
                     awaitPast(context, "mailer", append("order-1", new Paid(), new Placed("c", 7)));
                     assertThat(context.getBean(Mailer.class).sent)

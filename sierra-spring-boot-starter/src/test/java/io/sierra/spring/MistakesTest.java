@@ -150,7 +150,7 @@ class MistakesTest extends StarterTest {
                 arguments(Private.class, "cannot be called", "private and final"),
                 arguments(Scoped.class, "has a scope", "singleton"),
                 arguments(Batch.class, "takes a batch", "Take one event"),
-                arguments(VersionZero.class, "a version of 1 or more", "its annotation"),
+                arguments(VersionZero.class, "a version of 1 or more", "the annotation"),
                 arguments(
                         Class.forName("samples.Suspended"),
                         "is a suspending function",
