@@ -1,6 +1,6 @@
 package io.sierra.cluster;
 
-import io.sierra.cluster.remote.LeftCopies;
+import io.sierra.cluster.remote.FormerReplicas;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.EventStore;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterErasures {
     private final EventStore store;
     private final RemotePartitions remote;
-    private final LeftCopies leftCopies;
+    private final FormerReplicas leftCopies;
     private final IntFunction<CompletableFuture<Long>> latestEnd;
     private final IntFunction<@Nullable String> stall;
     private final AtomicBoolean isFollowing = new AtomicBoolean();
@@ -46,7 +46,7 @@ final class ClusterErasures {
             IntFunction<@Nullable String> stall) {
         this.store = store;
         this.remote = remote;
-        this.leftCopies = new LeftCopies(store, remote);
+        this.leftCopies = new FormerReplicas(store, remote);
         this.latestEnd = latestEnd;
         this.stall = stall;
         remote.answerErasuresBy(this::here);

@@ -108,14 +108,14 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     private final KnownPartitions known;
     private final IntConsumer onBatch;
     private final AtomicBoolean isNewsDue = new AtomicBoolean();
-    private final VisibilityWaiter shown;
+    private final VisibilityWaiter visibility;
     private final Replicas replicas;
     private final AppendRouter router;
     private final LatestEnds latestEnds;
-    private final SnapshotCoordinator cuts;
+    private final SnapshotCoordinator snapshots;
     private final ClusterErasures erasures;
     private final ReadBarrier barrier;
-    private final Heartbeats signs;
+    private final Heartbeats heartbeats;
     private final ClusterConnectivity connectivity;
     private final PeerLags lags = new PeerLags(Terms.MAX_NODES);
     private final PeerClocks clocks =
@@ -126,12 +126,12 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                     ThreadLocalRandom.current().nextLong());
     private final OwnerThreads threads;
     private final long startedAtMillis = System.currentTimeMillis();
-    private final ScheduledExecutorService looks;
+    private final ScheduledExecutorService upkeep;
 
     /** Incarnation of each node whose messages count; 0 if none does. */
     private final AtomicLongArray admitted;
 
-    /** Owned by {@link #looks}, as all below is. */
+    /** Owned by {@link #upkeep}, as all below is. */
     private final Membership membership;
 
     private final FeatureAgreement features;
@@ -239,10 +239,10 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         this.remote = remote;
         this.known = remote.known();
         this.onBatch = onBatch;
-        this.looks =
+        this.upkeep =
                 Executors.newSingleThreadScheduledExecutor(
                         Thread.ofPlatform().name("sierra-cluster").factory());
-        this.shown =
+        this.visibility =
                 new VisibilityWaiter(
                         partitioning,
                         remote.reader(),
@@ -277,7 +277,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                         replicas::offer,
                         this::refusalOf,
                         transport::send,
-                        shown,
+                        visibility,
                         options.patience(),
                         System::nanoTime,
                         InstantSource.system(),
@@ -288,11 +288,11 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                         known,
                         replicas,
                         transport::send,
-                        shown,
+                        visibility,
                         options.patience(),
                         System::nanoTime,
                         ThreadLocalRandom.current().nextLong());
-        this.cuts =
+        this.snapshots =
                 new SnapshotCoordinator(
                         options.nodeIndex(),
                         partitioning.partitionCount(),
@@ -301,8 +301,8 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                         this::nodesThatAreUp,
                         latestEnds::find);
         this.erasures = new ClusterErasures(store, remote, latestEnds::find, this::stallOf);
-        this.barrier = new ReadBarrier(remote, shown);
-        this.signs =
+        this.barrier = new ReadBarrier(remote, visibility);
+        this.heartbeats =
                 new Heartbeats(
                         Terms.MAX_NODES,
                         (node, sign) ->
@@ -312,7 +312,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                                                 node, lags.withLag(options.nodeIndex(), sign))),
                         replicas::onNodeGone);
         this.connectivity =
-                new ClusterConnectivity(options.nodeIndex(), known, signs, options.patience());
+                new ClusterConnectivity(options.nodeIndex(), known, heartbeats, options.patience());
         table.onLeaderChanged(this::onLeaderChanged);
         this.threads = new OwnerThreads("sierra-bucket", replicas.agents());
         remote.listen(new FromElsewhere());
@@ -320,12 +320,12 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         this.nodes = nodesNow();
         this.clusterId = identity.clusterId();
         if (identity.isFounding()) {
-            replicas.found(serveFrom());
+            replicas.bootstrap(serveFrom());
         }
         store.onNewFeature((feature, _) -> adoptFeature(feature));
         transport.start(this);
         var _ =
-                looks.scheduleAtFixedRate(
+                upkeep.scheduleAtFixedRate(
                         this::onTick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
@@ -378,7 +378,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         onVisible(bucketId);
         if (remote.hasListeners() && isNewsDue.compareAndSet(false, true)) {
             try {
-                var _ = looks.schedule(this::tellNews, NEWS_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = upkeep.schedule(this::tellNews, NEWS_MILLIS, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException _) {
                 LOG.debug("the last metadata is not sent");
             }
@@ -396,7 +396,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     }
 
     private void onVisible(int bucketId) {
-        shown.onBatch(bucketId);
+        visibility.onBatch(bucketId);
         onBatch.accept(bucketId);
     }
 
@@ -449,7 +449,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         if (message.length == 0 || admitted.get(node) != incarnation) {
             return;
         }
-        signs.onMessage(node, System.nanoTime());
+        heartbeats.onMessage(node, System.nanoTime());
         switch (message[0]) {
             case MessageKinds.HEARTBEAT -> {
                 clocks.onHeartbeat(node, message);
@@ -462,7 +462,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                     MessageKinds.GO_ON,
                     MessageKinds.SURE,
                     MessageKinds.REFUSED ->
-                    cuts.onMessage(node, ByteBuffer.wrap(message));
+                    snapshots.onMessage(node, ByteBuffer.wrap(message));
             case MessageKinds.METADATA, MessageKinds.READ, MessageKinds.READ_ANSWER ->
                     remote.onMessage(node, message);
             case MessageKinds.APPEND, MessageKinds.APPEND_ANSWERS ->
@@ -473,7 +473,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
 
     @Override
     public void onSuspected(int node) {
-        signs.onGone(node);
+        heartbeats.onGone(node);
         replicas.onNodeGone(node); // no harm in an error: a search for a leader asks first
     }
 
@@ -484,7 +484,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
             if (!membership.isUp(node)) {
                 LOG.info("node {} has gone", node);
                 lags.set(node, PeerLags.UNKNOWN);
-                signs.onGone(node);
+                heartbeats.onGone(node);
                 replicas.onNodeGone(node);
                 remote.onNode(node, /* isUp= */ false);
                 router.onGone(node);
@@ -494,7 +494,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
 
     private void execute(Runnable task) {
         try {
-            looks.execute(task);
+            upkeep.execute(task);
         } catch (RejectedExecutionException _) {
             LOG.debug("metadata of another node came after the end");
         }
@@ -556,7 +556,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     private final class FeaturePeers implements FeatureAgreement.Peers {
         @Override
         public boolean isHeardSince(int node, long nanos) {
-            return signs.isHeardSince(node, nanos);
+            return heartbeats.isHeardSince(node, nanos);
         }
 
         @Override
@@ -604,9 +604,9 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         try {
             long now = System.nanoTime();
             router.onTick(now);
-            shown.onTick(now);
+            visibility.onTick(now);
             latestEnds.onTick(now);
-            signs.onTick(now, membership.known(), isResting);
+            heartbeats.onTick(now, membership.known(), isResting);
             boolean isLook = ticks % TICKS_PER_LOOK == 0;
             if (isLook || remote.hasListeners()) {
                 remote.tell(
@@ -646,7 +646,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
             case NONE -> {}
             case BEGIN_WITH_DATA, BEGIN_EMPTY -> {
                 become(membership.identity().in(UUID.randomUUID(), /* founding= */ true));
-                replicas.found(serveFrom());
+                replicas.bootstrap(serveFrom());
             }
         }
         Hello.Layout other = membership.layoutToTake();
@@ -882,7 +882,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     /** Runs a task on the thread that owns the membership, and returns its result. */
     private <T extends @Nullable Object> T onLooks(Callable<T> task) throws IOException {
         try {
-            return looks.submit(task).get();
+            return upkeep.submit(task).get();
         } catch (ExecutionException e) {
             switch (e.getCause()) {
                 case IOException cause -> throw new IOException(cause.getMessage(), cause);
@@ -1000,7 +1000,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
             throw new IOException("the cluster has not begun");
         }
         SnapshotCoordinator.Ends found =
-                nodes.protocol() < Protocol.WITH_CUTS ? cuts.findOneByOne() : cuts.find();
+                nodes.protocol() < Protocol.WITH_CUTS ? snapshots.findOneByOne() : snapshots.find();
         return new ConsistentSnapshot(
                 MetaFile.storeIdOfCluster(cluster),
                 layout.segmentSizeBytes(),
@@ -1100,7 +1100,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         router.close();
         latestEnds.close();
         remote.close();
-        looks.shutdownNow();
+        upkeep.shutdownNow();
         transport.close();
     }
 }

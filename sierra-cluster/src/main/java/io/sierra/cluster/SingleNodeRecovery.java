@@ -18,7 +18,7 @@ import java.util.List;
  * go on alone, as a store that was restored does: it begins a cluster of its own, with all that is
  * in its logs, and others join that with empty disks. Nodes of the old cluster are refused.
  */
-public final class Survivor implements AutoCloseable {
+public final class SingleNodeRecovery implements AutoCloseable {
     private final Device device;
     private final EventStore store;
     private final Identity identity;
@@ -37,7 +37,7 @@ public final class Survivor implements AutoCloseable {
         }
     }
 
-    private Survivor(Device device, EventStore store, Identity identity) {
+    private SingleNodeRecovery(Device device, EventStore store, Identity identity) {
         this.device = device;
         this.store = store;
         this.identity = identity;
@@ -48,7 +48,7 @@ public final class Survivor implements AutoCloseable {
      *
      * @throws IOException if it runs, or belongs to no cluster; the message says so
      */
-    public static Survivor open(Path directory) throws IOException {
+    public static SingleNodeRecovery open(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(Identity.PATH))) {
             throw new IOException(directory + " is not the data of a node of a cluster");
         }
@@ -62,7 +62,7 @@ public final class Survivor implements AutoCloseable {
             device.close();
             throw e;
         }
-        return new Survivor(device, EventStore.openReplica(device, options), identity);
+        return new SingleNodeRecovery(device, EventStore.openReplica(device, options), identity);
     }
 
     /** Options that load all of the store, however long that takes. */

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node goes on alone with what it has, and others join it with empty disks. */
-final class SurvivorTest {
+final class SingleNodeRecoveryTest {
     private static final int NODES = 3;
     private static final int EVENTS = 60;
 
@@ -51,7 +51,8 @@ final class SurvivorTest {
             }
             cluster.wipe(0);
             cluster.wipe(2);
-            try (Survivor survivor = Survivor.open(cluster.options(1).directory())) {
+            try (SingleNodeRecovery survivor =
+                    SingleNodeRecovery.open(cluster.options(1).directory())) {
                 survivor.leaveCluster();
             }
             cluster.startAll();

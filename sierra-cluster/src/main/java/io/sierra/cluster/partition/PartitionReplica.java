@@ -147,6 +147,7 @@ public final class PartitionReplica {
         this.copyLimits = copyLimits;
         this.copyTurn = new CopyTurn(copyLimits);
         this.promised = Math.max(promised, log.end().term()); // T2a
+        assert watermark <= log.end().index() : "confirmed beyond the log: " + watermark;
         this.watermark = watermark;
         this.now = nowMillis;
         this.handOverWait = times.handOverWait();
@@ -301,6 +302,7 @@ public final class PartitionReplica {
     /** Takes note that everything up to this write is durable. */
     public void onSynced(long nowMillis, long write) {
         now = nowMillis;
+        assert write <= writes : "D1: synced what was not written: " + write;
         durableWrites = Math.max(durableWrites, write);
         while (!waiting.isEmpty() && waiting.getFirst().write() <= durableWrites) {
             waiting.removeFirst().action().run();
@@ -769,6 +771,9 @@ public final class PartitionReplica {
                     index <= watermark
                             || (index <= last && log.termAt(index) == entries.get(i).term());
             if (!isThere) {
+                assert !(role instanceof Leadership) : "A4: a leader only appends to its log";
+                assert entries.get(i).term() <= promised
+                        : "A2: an entry of a term that is not promised";
                 int written = log.write(index, entries.subList(i, entries.size()));
                 if (written < 0) {
                     divergence = new Divergence(promised, /* index= */ 1);
@@ -797,6 +802,10 @@ public final class PartitionReplica {
 
     /** E8. */
     private void lead() {
+        assert role instanceof Role.Candidate candidate && candidate.isOwnLogDurable
+                : "E6: " + role;
+        assert log.configuration().voters().contains(self) : "E6: only a voter leads";
+        assert log.end().term() < promised : "T2: the log has entries of term " + promised;
         if (!log.writeStart(promised)) {
             follow(null, times.election()); // S3: the disk is full
             return;
@@ -954,6 +963,7 @@ public final class PartitionReplica {
             progress.echoed = ack.round();
         }
         if (ack.ok()) {
+            assert ack.match() <= log.end().index() : "A5: acknowledged beyond the log";
             if (ack.match() > progress.match) {
                 progress.match = ack.match();
                 progress.matchRound = leading.round.number();
@@ -979,7 +989,9 @@ public final class PartitionReplica {
      * until this disk has them, too: no reader sees more than that.
      */
     private void confirmByMajority(Leadership leading) {
+        assert role == leading : "K1: only the leader counts copies";
         long index = leading.majorityIndex(log.configuration(), self);
+        assert index <= log.end().index() : "K1: copies of what is not in the log";
         if (index >= leading.startIndex) {
             confirm(Math.min(index, leading.ownMatch));
         }
@@ -1087,6 +1099,7 @@ public final class PartitionReplica {
 
     /** H2: holds new appends back, so that the successor can have everything. */
     private void holdBackFor(Leadership leading, Member successor) {
+        assert !successor.equals(self) : "H2: it would hand over to itself";
         leading.successor = successor;
         leading.heldUntil = now + times.roundTrip();
     }
@@ -1124,11 +1137,17 @@ public final class PartitionReplica {
             leave(leading);
             return;
         }
+        assert differences(voters, configuration.voters()) <= 1
+                : "M2c: " + configuration + " -> " + next;
         if (!log.writeConfiguration(promised, next)) {
             return;
         }
         setMembers(leading);
         countOwnCopy(leading);
+    }
+
+    private static long differences(List<Member> some, List<Member> others) {
+        return some.size() + others.size() - 2 * some.stream().filter(others::contains).count();
     }
 
     /** M2d: lets a successor go on. Attempts are spaced out, because each holds appends back. */
@@ -1228,6 +1247,7 @@ public final class PartitionReplica {
     }
 
     private void promise(long term) {
+        assert term > promised : "T3: a promise would fall from " + promised + " to " + term;
         promised = term;
         actions.writePromise(term);
         writes++;

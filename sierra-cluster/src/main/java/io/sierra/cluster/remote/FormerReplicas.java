@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * Copies of partitions that other nodes keep now. They stay on the disk, and their logs hear of
  * nothing any more, so their erasures are read from the others.
  */
-public final class LeftCopies {
-    private static final Logger LOG = LoggerFactory.getLogger(LeftCopies.class);
+public final class FormerReplicas {
+    private static final Logger LOG = LoggerFactory.getLogger(FormerReplicas.class);
 
     private final EventStore store;
     private final KnownPartitions known;
@@ -29,7 +29,7 @@ public final class LeftCopies {
     private final AtomicLongArray followed;
 
     /** Copies in this store, of partitions that others are asked about. */
-    public LeftCopies(EventStore store, RemotePartitions remote) {
+    public FormerReplicas(EventStore store, RemotePartitions remote) {
         this.store = store;
         this.known = remote.known();
         this.reader = remote.reader().withoutRetries();

@@ -136,7 +136,7 @@ final class OtherNodes implements AutoCloseable {
             }
             left = unanswered;
             if (!left.isEmpty()) {
-                goOn(left.getFirst().partitionId(), attempt, start, patience, reason);
+                pauseOrGiveUp(left.getFirst().partitionId(), attempt, start, patience, reason);
             }
         }
         if (answers.isEmpty()) {
@@ -145,7 +145,7 @@ final class OtherNodes implements AutoCloseable {
         return answers;
     }
 
-    private void goOn(
+    private void pauseOrGiveUp(
             int partitionId, int attempt, long startNanos, Duration patience, String reason)
             throws IOException {
         if (closed) {

@@ -55,8 +55,11 @@ sealed interface Question {
      */
     record Part(int partitionId, long end) {}
 
-    /** Events of a stream, with versions from {@code first} to {@code last}, both inclusive. */
-    record ScanStream(
+    /**
+     * Events of a stream, with versions from {@code first} to {@code last}, both inclusive. Only
+     * older releases ask this; {@link StreamEvents} has replaced it.
+     */
+    record OldScanStream(
             Part part, StreamId streamId, PartitionKey key, long first, long last, long count)
             implements Question {
         @Override
@@ -66,7 +69,7 @@ sealed interface Question {
     }
 
     /** Events of a partition, with sequences from {@code first} to {@code last}, both inclusive. */
-    record ScanPartition(Part part, long first, long last, long count) implements Question {
+    record OldScanPartition(Part part, long first, long last, long count) implements Question {
         @Override
         public List<Part> parts() {
             return List.of(part);
@@ -158,12 +161,12 @@ sealed interface Question {
     default void write(MessageWriter out) {
         switch (this) {
             case Show(Part part) -> write(out.code(SHOW), part);
-            case ScanStream scan -> {
+            case OldScanStream scan -> {
                 write(out.code(SCAN_STREAM), scan.part);
                 out.streamId(scan.streamId).partitionKey(scan.key);
                 out.number(scan.first).number(scan.last).number(scan.count);
             }
-            case ScanPartition scan -> {
+            case OldScanPartition scan -> {
                 write(out.code(SCAN_PARTITION), scan.part);
                 out.number(scan.first).number(scan.last).number(scan.count);
             }
@@ -237,7 +240,7 @@ sealed interface Question {
         int code = in.code();
         return switch (code) {
             case SCAN_STREAM ->
-                    new ScanStream(
+                    new OldScanStream(
                             part(in),
                             in.streamId(),
                             in.partitionKey(),
@@ -245,7 +248,7 @@ sealed interface Question {
                             in.number(),
                             in.number());
             case SCAN_PARTITION ->
-                    new ScanPartition(part(in), in.number(), in.number(), in.number());
+                    new OldScanPartition(part(in), in.number(), in.number(), in.number());
             case STREAM_EVENTS, SEARCH_STREAM ->
                     new StreamEvents(
                             part(in),

@@ -214,7 +214,7 @@ final class ReadService implements AutoCloseable {
 
     private long look(Question question, MessageWriter out) throws IOException {
         return switch (question) {
-            case Question.ScanStream scan ->
+            case Question.OldScanStream scan ->
                     asNumber(
                             store.scanStream(
                                     scan.streamId(),
@@ -224,7 +224,7 @@ final class ReadService implements AutoCloseable {
                                     scan.count(),
                                     scan.part().end(),
                                     page(out)));
-            case Question.ScanPartition scan ->
+            case Question.OldScanPartition scan ->
                     asNumber(
                             store.scanPartition(
                                     scan.part().partitionId(),

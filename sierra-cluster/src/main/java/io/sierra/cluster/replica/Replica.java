@@ -161,8 +161,8 @@ final class Replica implements ReplicaActions {
         protocol.onAppended(time);
     }
 
-    /** Whether there is another leader than at the last call, or none now. */
-    boolean hasNewLeader() {
+    /** Notes who leads now; returns whether that has changed since the last call. */
+    boolean noteLeader() {
         Member leader = protocol.leader();
         if (Objects.equals(leader, lastLeader)) {
             return false;
@@ -172,13 +172,13 @@ final class Replica implements ReplicaActions {
         return true;
     }
 
-    /** The leader as it was at the last {@link #hasNewLeader}. */
+    /** The leader as it was at the last {@link #noteLeader}. */
     @Nullable Member leader() {
         return lastLeader;
     }
 
     /** Begins the partition with this node alone, unless that is done. */
-    void found(int serveFrom) {
+    void bootstrap(int serveFrom) {
         if (!log.configuration().voters().contains(self)) {
             var _ =
                     log.writeConfiguration(
@@ -309,7 +309,7 @@ final class Replica implements ReplicaActions {
                         request.checks(),
                         protocol.term(),
                         nowMillis,
-                        request.judgesIdsLast(),
+                        request.reportsIdConflictLast(),
                         protocol.isMajorityFull() ? fullDisk() : null);
         boolean isAboutLatest = saysWhatIsLatest(result);
         if (result instanceof AppendResult.Refused && !isAboutLatest) {

@@ -328,12 +328,12 @@ public final class ReplicaAgent implements Runnable {
     /**
      * Begins the partitions that have not begun.
      *
-     * @param from number of voters that each needs before it serves clients
+     * @param votersNeeded by each before it serves clients
      */
-    public void found(int from) {
+    public void bootstrap(int votersNeeded) {
         mailbox.execute(() -> {
-            serveFrom = from;
-            forEachReplica(replica -> replica.found(from));
+            serveFrom = votersNeeded;
+            forEachReplica(replica -> replica.bootstrap(votersNeeded));
         });
     }
 
@@ -524,7 +524,7 @@ public final class ReplicaAgent implements Runnable {
             replica.setResting(isResting);
             replica.setFullNodes(time, fullNodes);
             if (serveFrom >= 0) {
-                replica.found(serveFrom);
+                replica.bootstrap(serveFrom);
             }
             owned.replicas.add(replica);
             context.table().setView(id, replica.view());
@@ -615,7 +615,7 @@ public final class ReplicaAgent implements Runnable {
         boolean hasConfirmed = false;
         for (Replica replica : owned.touched) {
             hasConfirmed |= replica.log().takeConfirmed();
-            if (replica.hasNewLeader()) {
+            if (replica.noteLeader()) {
                 context.table().setView(replica.partitionId(), replica.view());
                 context.table().setLeader(replica.partitionId(), replica.leader());
             }

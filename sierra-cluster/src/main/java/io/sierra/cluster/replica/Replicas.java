@@ -175,9 +175,9 @@ public final class Replicas {
         agents.forEach(agent -> agent.setTargets(targets));
     }
 
-    /** Begins all partitions with this node alone, see {@link ReplicaAgent#found}. */
-    public void found(int serveFrom) {
-        agents.forEach(agent -> agent.found(serveFrom));
+    /** Begins all partitions with this node alone, see {@link ReplicaAgent#bootstrap}. */
+    public void bootstrap(int serveFrom) {
+        agents.forEach(agent -> agent.bootstrap(serveFrom));
     }
 
     private ReplicaAgent agentOf(int partitionId) {

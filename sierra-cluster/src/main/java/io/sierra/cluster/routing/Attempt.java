@@ -51,13 +51,14 @@ final class Attempt extends AppendRequest {
     }
 
     @Override
-    public boolean judgesIdsLast() {
-        return append.judgesIdsLast();
+    public boolean reportsIdConflictLast() {
+        return append.reportsIdConflictLast();
     }
 
     /** Encodes the attempt for another node. */
     byte[] toBytes() {
-        return new RouterMessage.Append(series, step, number(), append.command(), judgesIdsLast())
+        return new RouterMessage.Append(
+                        series, step, number(), append.command(), reportsIdConflictLast())
                 .toBytes();
     }
 }

@@ -48,8 +48,8 @@ final class ClientAppend {
         return command;
     }
 
-    boolean judgesIdsLast() {
-        return request.judgesIdsLast();
+    boolean reportsIdConflictLast() {
+        return request.reportsIdConflictLast();
     }
 
     int partitionId() {

@@ -46,7 +46,7 @@ final class ForwardingNode implements AppendSink {
         final int partitionId;
         final long series;
         final long number;
-        private final boolean judgesIdsLast;
+        private final boolean reportsIdConflictLast;
 
         ForwardedAppend(RouterMessage.Append append, int partitionId, AppendSink sink) {
             super(
@@ -57,12 +57,12 @@ final class ForwardingNode implements AppendSink {
             this.partitionId = partitionId;
             this.series = append.series();
             this.number = append.number();
-            this.judgesIdsLast = append.judgesIdsLast();
+            this.reportsIdConflictLast = append.reportsIdConflictLast();
         }
 
         @Override
-        public boolean judgesIdsLast() {
-            return judgesIdsLast;
+        public boolean reportsIdConflictLast() {
+            return reportsIdConflictLast;
         }
     }
 

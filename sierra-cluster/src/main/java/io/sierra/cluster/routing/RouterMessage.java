@@ -15,15 +15,21 @@ sealed interface RouterMessage {
      * @param series and {@code step} say which append went to the same partition of the same node
      *     before, see {@link ArrivalOrder}
      * @param number of the append in the sender's {@link AppendQueue}
-     * @param judgesIdsLast written after all else, and only if true: older nodes do not know it
+     * @param reportsIdConflictLast written after all else, and only if true: older nodes do not
+     *     know it
      */
-    record Append(long series, long step, long number, Command.Write command, boolean judgesIdsLast)
+    record Append(
+            long series,
+            long step,
+            long number,
+            Command.Write command,
+            boolean reportsIdConflictLast)
             implements RouterMessage {
         byte[] toBytes() {
             MessageWriter out = new MessageWriter(CommandCodec.lengthBytes(command));
             out.code(MessageKinds.APPEND).int64(series).number(step).number(number);
             CommandCodec.write(command, out);
-            if (judgesIdsLast) {
+            if (reportsIdConflictLast) {
                 out.code(1);
             }
             return out.toBytes();

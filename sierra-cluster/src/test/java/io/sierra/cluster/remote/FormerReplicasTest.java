@@ -25,7 +25,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class LeftCopiesTest {
+final class FormerReplicasTest {
     private static final StreamId PERSON = StreamId.of("person");
     private static final StoreOptions OPTIONS =
             StoreOptions.defaults().withPartitioning(1, 1).withSegmentSizeBytes(4 << 20);
@@ -83,7 +83,7 @@ final class LeftCopiesTest {
             new PartitionMetadata(0, 1, 1025, 1, 3, 3, List.of(1)).write(metadata);
             nodes.getFirst().onMessage(1, metadata.toBytes());
 
-            LeftCopies copies = new LeftCopies(own, nodes.getFirst());
+            FormerReplicas copies = new FormerReplicas(own, nodes.getFirst());
             assertThatThrownBy(() -> copies.followErasures(0, 3))
                     .as("files that older releases would misread")
                     .hasMessageContaining("has not heard");

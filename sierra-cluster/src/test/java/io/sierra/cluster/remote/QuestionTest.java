@@ -35,8 +35,8 @@ final class QuestionTest {
         List<Question.Part> parts = List.of(PART, new Question.Part(70, 0));
         ScanRange search = new ScanRange(1, 9, true, new EventSelection(3, 4).containing("客户"));
         return Stream.of(
-                new Question.ScanStream(PART, STREAM, STREAM.defaultPartitionKey(), 3, 4, 5),
-                new Question.ScanPartition(PART, 0, Long.MAX_VALUE, Long.MAX_VALUE),
+                new Question.OldScanStream(PART, STREAM, STREAM.defaultPartitionKey(), 3, 4, 5),
+                new Question.OldScanPartition(PART, 0, Long.MAX_VALUE, Long.MAX_VALUE),
                 new Question.StreamEvents(
                         PART, STREAM, STREAM.defaultPartitionKey(), new ScanRange(1, 9, true), 5),
                 new Question.PartitionEvents(
@@ -142,9 +142,9 @@ final class QuestionTest {
         Question.Part five = new Question.Part(5, 300);
         List<Question.Part> parts = List.of(five);
 
-        assertThat(hex(new Question.ScanStream(five, stream, key, 6, 7, 8)::write))
+        assertThat(hex(new Question.OldScanStream(five, stream, key, 6, 7, 8)::write))
                 .isEqualTo("01" + part + "0173" + id + "060708");
-        assertThat(hex(new Question.ScanPartition(five, 6, 7, 8)::write))
+        assertThat(hex(new Question.OldScanPartition(five, 6, 7, 8)::write))
                 .isEqualTo("02" + part + "060708");
         assertThat(hex(new Question.LastVersion(five, stream, key)::write))
                 .isEqualTo("03" + part + "0173" + id);

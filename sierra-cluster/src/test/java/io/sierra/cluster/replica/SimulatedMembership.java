@@ -55,7 +55,7 @@ final class SimulatedMembership {
                         wanted,
                         isEmpty);
         if (identity.isFounding()) {
-            replicas.found(serveFrom());
+            replicas.bootstrap(serveFrom());
         }
     }
 
@@ -131,7 +131,7 @@ final class SimulatedMembership {
             case BEGIN_WITH_DATA, BEGIN_EMPTY -> {
                 UUID cluster = new UUID(world.random().nextLong(), world.random().nextLong());
                 become(membership.identity().in(cluster, /* founding= */ true));
-                replicas.found(serveFrom());
+                replicas.bootstrap(serveFrom());
             }
         }
         ClusterSize size = membership.latestSize();

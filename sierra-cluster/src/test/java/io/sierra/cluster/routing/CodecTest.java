@@ -164,15 +164,15 @@ final class CodecTest {
                         "03ac02" + "0500000000000000" + "020607" + "00");
         assertThat(HexFormat.of().formatHex(append(command, false))).isEqualTo(bytes);
         assertThat(HexFormat.of().formatHex(append(command, true))).isEqualTo(bytes + "01");
-        for (boolean judgesIdsLast : new boolean[] {false, true}) {
-            assertThat(RouterMessage.read(append(command, judgesIdsLast)))
-                    .extracting("judgesIdsLast")
-                    .isEqualTo(judgesIdsLast);
+        for (boolean reportsIdConflictLast : new boolean[] {false, true}) {
+            assertThat(RouterMessage.read(append(command, reportsIdConflictLast)))
+                    .extracting("reportsIdConflictLast")
+                    .isEqualTo(reportsIdConflictLast);
         }
     }
 
-    private static byte[] append(Command.Write command, boolean judgesIdsLast) {
-        return new RouterMessage.Append(8, 9, 10, command, judgesIdsLast).toBytes();
+    private static byte[] append(Command.Write command, boolean reportsIdConflictLast) {
+        return new RouterMessage.Append(8, 9, 10, command, reportsIdConflictLast).toBytes();
     }
 
     @Test

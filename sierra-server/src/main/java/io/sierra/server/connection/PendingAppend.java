@@ -25,7 +25,7 @@ public non-sealed class PendingAppend extends AppendRequest implements PendingRe
     private final long startNanos;
     private final long lengthBytes;
     private final @Nullable Arguments request;
-    private final boolean judgesIdsLast;
+    private final boolean reportsIdConflictLast;
 
     /** Written by the bucket's thread, read after the queue has handed this request over. */
     private @Nullable AppendResult result;
@@ -43,12 +43,12 @@ public non-sealed class PendingAppend extends AppendRequest implements PendingRe
         this.startNanos = connection.startNanos();
         this.lengthBytes = lengthBytes(command);
         this.request = connection.request();
-        this.judgesIdsLast = !connection.access().seesEveryStream();
+        this.reportsIdConflictLast = !connection.access().seesEveryStream();
     }
 
     @Override
-    public final boolean judgesIdsLast() {
-        return judgesIdsLast;
+    public final boolean reportsIdConflictLast() {
+        return reportsIdConflictLast;
     }
 
     /** Called by the thread that has the result. */

@@ -59,7 +59,7 @@ public abstract non-sealed class AppendRequest extends MailboxEntry {
      * prevents the append. Otherwise clients that may not see every stream could probe for ids
      * without appending anything.
      */
-    public boolean judgesIdsLast() {
+    public boolean reportsIdConflictLast() {
         return false;
     }
 

@@ -232,7 +232,7 @@ public final class BucketAgent implements Runnable {
             AppendRequest request = group.get(i);
             BucketStore store = batchOf(request).store();
             try {
-                store.expect(request.partitionKey(), request.events());
+                store.announce(request.partitionKey(), request.events());
             } catch (RuntimeException | Error e) {
                 fail(store, e);
             }
@@ -258,7 +258,7 @@ public final class BucketAgent implements Runnable {
                             request.checks(),
                             EventStore.ALONE_TERM,
                             nowMillis,
-                            request.judgesIdsLast(),
+                            request.reportsIdConflictLast(),
                             /* full= */ null);
         } catch (RuntimeException | Error e) {
             fail(store, e);

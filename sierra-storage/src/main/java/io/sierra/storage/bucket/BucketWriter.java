@@ -285,6 +285,8 @@ final class BucketWriter implements AutoCloseable {
         }
         sealConfirmedSegments();
         OpenSegment open = openSegments.getLast();
+        assert segmentWriter.durableEnd() == segmentWriter.stagedEnd()
+                : "a bookmark follows durable frames";
         open.earlierEvents += open.index.eventCount();
         open.index = index.cut(open.index, LogReplay.bookmark(segmentWriter.writtenEnd(), logs));
         return null;
@@ -318,6 +320,7 @@ final class BucketWriter implements AutoCloseable {
         }
         requireInPlace(); // the next one would pass this check
         SegmentWriter ended = segmentWriter;
+        assert ended.durableEnd() == ended.stagedEnd() : "a segment with a successor is complete";
         CarriedEntries carried = CarriedEntries.read(files, ended.segment(), logs, erasures);
         List<Checkpoint.Position> positions = LogReplay.positions(logs);
         long headEnd =
@@ -449,6 +452,7 @@ final class BucketWriter implements AutoCloseable {
     void drop(UnconfirmedEntry entry) {
         openSegmentOf(entry.segmentNumber()).unconfirmedEntries--;
         unconfirmedBytes -= entry.lengthBytes();
+        assert unconfirmedBytes >= 0 : "dropped twice";
     }
 
     /** Confirms an entry: the indexes know it from now on. */
@@ -457,6 +461,7 @@ final class BucketWriter implements AutoCloseable {
         entry.addTo(holder.index, partitionId);
         holder.unconfirmedEntries--;
         unconfirmedBytes -= entry.lengthBytes();
+        assert holder.unconfirmedEntries >= 0 && unconfirmedBytes >= 0 : "confirmed twice";
     }
 
     /**
@@ -555,6 +560,7 @@ final class BucketWriter implements AutoCloseable {
         }
         while (openSegments.size() > 1 && openSegments.getFirst().unconfirmedEntries == 0) {
             OpenSegment sealed = openSegments.removeFirst();
+            assert sealed.dataEnd > 0 : "a segment is sealed after its end";
             index.seal(sealed.index, sealed.dataEnd);
         }
     }

@@ -92,7 +92,7 @@ final class EraseObstacles {
 
     /**
      * Notes the erasures of whose events a damaged segment may have copies to which no index leads,
-     * see {@link DeadEntries}.
+     * see {@link ReplacedEntries}.
      *
      * @param unsure partitions whose dead entries are not all known
      */

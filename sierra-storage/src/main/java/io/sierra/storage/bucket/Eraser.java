@@ -440,12 +440,12 @@ final class Eraser implements AutoCloseable {
                                 + " has no known end: the next segment is damaged");
                 return false;
             }
-            DeadEntries.Found dead =
+            ReplacedEntries.Found dead =
                     isReplicated()
-                            ? DeadEntries.in(
+                            ? ReplacedEntries.in(
                                     PacedReading.search(segment, open(segment), task::isClosed),
                                     end)
-                            : DeadEntries.Found.NOTHING;
+                            : ReplacedEntries.Found.NOTHING;
             SegmentEraser eraser =
                     new SegmentEraser(segment, ofBatch::concern, dead.offsets()::contains)
                             .passingDamage()

@@ -111,7 +111,7 @@ final class LastSegmentRecovery {
     /** Reads the last segment and returns the offset at which its writer continues. */
     long recover(LastSegment lastSegment) throws IOException {
         if (!lastSegment.hasHeader(segment)) {
-            noteRot(0, NO_PARTITION, lastSegment.describeLoss(segment));
+            noteCorruption(0, NO_PARTITION, lastSegment.describeLoss(segment));
             gaps.forEach(gap -> logs.values().forEach(log -> log.fail(gap.problem())));
             return files.segmentSizeBytes();
         }
@@ -271,7 +271,7 @@ final class LastSegmentRecovery {
                     long damageEnd = verdict == Verdict.DAMAGED_BODY ? after : next;
                     String problem =
                             String.valueOf(search.problemAt(offset, damageEnd).getMessage());
-                    noteRot(offset, partitionId, problem);
+                    noteCorruption(offset, partitionId, problem);
                     offset = damageEnd;
                 }
                 case TORN_TAIL -> {
@@ -284,7 +284,7 @@ final class LastSegmentRecovery {
                             ? offset
                             : loseRest(offset, search.problemAt(offset), length);
                 }
-                case ROT_TO_THE_END -> {
+                case CORRUPTION_TO_END -> {
                     return loseRest(offset, search.problemAt(offset), length);
                 }
             }
@@ -316,7 +316,7 @@ final class LastSegmentRecovery {
 
     /** Notes corruption of unknown length; returns an end at which nothing is added or cut. */
     private long loseRest(long offset, CorruptSegmentException problem, long lengthBytes) {
-        noteRot(offset, NO_PARTITION, String.valueOf(problem.getMessage()));
+        noteCorruption(offset, NO_PARTITION, String.valueOf(problem.getMessage()));
         return Math.max(files.segmentSizeBytes(), lengthBytes);
     }
 
@@ -370,7 +370,7 @@ final class LastSegmentRecovery {
         findings.add(finding);
     }
 
-    private void noteRot(long offset, int partitionId, String problem) {
+    private void noteCorruption(long offset, int partitionId, String problem) {
         lastRot = offset;
         LOG.error("damaged: {}", problem);
         findings.add("damaged: " + problem);

@@ -128,6 +128,7 @@ final class PartitionLog {
     /** Appends an entry that fits. */
     void append(UnconfirmedEntry entry, int entryDigest) {
         configurations.dropFrom(entry.logIndex());
+        assert entry.firstSequence() >= watermark.end() : "visible events would be replaced";
         entries.take(entry, entryDigest);
         if (!hasGotEvents && nextSequence() > 0) {
             hasGotEvents = true;
@@ -138,6 +139,7 @@ final class PartitionLog {
     void dropFrom(long logIndex) {
         configurations.dropFrom(logIndex);
         entries.dropFrom(logIndex);
+        assert nextSequence() >= watermark.end() : "visible events were dropped";
     }
 
     /** Configurations in the log: the replicas that decide about the partition. */

@@ -18,7 +18,7 @@ import java.util.Set;
  * Entries in a sealed segment that are no part of their log: a later leader has replaced them, or
  * they were carried to the next segment. No index leads to them. Only replicas have such entries.
  */
-final class DeadEntries {
+final class ReplacedEntries {
     private final Map<Integer, LogFollower<UnconfirmedEntry>> logs = new HashMap<>();
 
     /** Offsets of the entries that are not known to be part of their log, by partition. */
@@ -47,7 +47,7 @@ final class DeadEntries {
      * @param end of the segment
      */
     static Found in(FrameSearch unread, SegmentEnd end) throws IOException {
-        DeadEntries entries = new DeadEntries();
+        ReplacedEntries entries = new ReplacedEntries();
         try (FrameSearch search = unread) {
             FrameReader frame = search.frame();
             long at = SegmentHeader.LENGTH_BYTES;
@@ -85,7 +85,7 @@ final class DeadEntries {
                     // A segment may have a million entries: only the undecided ones are kept.
                     log.confirmBelow(frame.watermark(), entry -> ofLog.remove(entry.fileOffset()));
                 } else {
-                    log.jumpBehind(UnconfirmedEntry.of(frame), frame.digest());
+                    log.skipPast(UnconfirmedEntry.of(frame), frame.digest());
                     ofLog.clear(); // entries are lost, so nothing proves what is dead
                     withGaps.add(frame.partitionId());
                 }

@@ -190,6 +190,7 @@ final class SegmentWriter implements AutoCloseable {
             return true;
         }
         long end = stagedEnd();
+        assert end <= Math.max(capacity, resumedAt) : "frames beyond the segment: " + end;
         if (waitsForRoom && !allocator.hasRoomToCopy(end, length)) {
             return false;
         }

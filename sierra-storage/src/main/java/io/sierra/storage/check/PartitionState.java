@@ -69,12 +69,12 @@ public final class PartitionState<E extends LogFollower.Entry> {
      *
      * @param kept part of the entry
      */
-    public void moveBehind(FrameReader entry, E kept, long location) {
+    public void advancePast(FrameReader entry, E kept, long location) {
         if (log.misfitOf(entry) == null) {
             log.take(kept, entry.digest());
         } else {
             log.confirmUpTo(log.lastLogIndex(), confirmed);
-            log.jumpBehind(kept, entry.digest());
+            log.skipPast(kept, entry.digest());
             confirmed.accept(kept);
         }
         log.confirmBelow(entry.watermark(), confirmed);

@@ -17,8 +17,8 @@ public final class TouchList {
     private static final int FIRST_CAPACITY = 64;
 
     /**
-     * Runs of places in one memory segment, whose bounds and life are then checked once for all of
-     * them: run r has the places before {@code runEnds[r]} that are not in the run before.
+     * Runs of places that share a memory segment, so that its bounds are checked once. Run r ends
+     * before place {@code runEnds[r]}.
      */
     private MemorySegment[] runSegments = new MemorySegment[FIRST_CAPACITY];
 

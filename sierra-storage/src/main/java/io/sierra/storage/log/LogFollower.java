@@ -192,17 +192,17 @@ public final class LogFollower<E extends LogFollower.Entry> {
         assert entry.firstSequence() == nextSequence : "gap in the sequences of " + partitionId;
         assert entry.term() >= lastTerm : "term would fall in " + partitionId;
         unconfirmed.addLast(entry);
-        goBehind(entry, entryDigest);
+        advancePast(entry, entryDigest);
     }
 
     /** Goes on after an entry, whether it fits or not. All before it is taken for confirmed. */
-    public void jumpBehind(E entry, int entryDigest) {
+    public void skipPast(E entry, int entryDigest) {
         unconfirmed.clear();
-        goBehind(entry, entryDigest);
+        advancePast(entry, entryDigest);
         confirmedTerm = lastTerm;
     }
 
-    private void goBehind(E entry, int entryDigest) {
+    private void advancePast(E entry, int entryDigest) {
         lastLogIndex = entry.lastLogIndex();
         lastTerm = entry.term();
         nextSequence = entry.endSequence();

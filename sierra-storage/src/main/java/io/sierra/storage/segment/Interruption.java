@@ -19,5 +19,5 @@ public enum Interruption {
     CORRUPTION,
 
     /** Corruption of such data whose end is unknown. */
-    ROT_TO_THE_END
+    CORRUPTION_TO_END
 }

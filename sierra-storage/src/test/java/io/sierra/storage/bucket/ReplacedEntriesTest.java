@@ -15,7 +15,7 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-final class DeadEntriesTest {
+final class ReplacedEntriesTest {
     @Test
     void follow_entriesThatLaterFramesCallConfirmed_keepsNoneOfThem() throws IOException {
         MemoryDevice disk = new MemoryDevice();
@@ -39,7 +39,7 @@ final class DeadEntriesTest {
                 store.append(event);
             }
             SegmentId segment = new SegmentId(0, 0, SegmentId.saltOf(store.meta().storeId()));
-            DeadEntries entries = new DeadEntries();
+            ReplacedEntries entries = new ReplacedEntries();
 
             try (FrameSearch search =
                     new FrameSearch(segment, disk.openForReading(segment.dataFile()))) {

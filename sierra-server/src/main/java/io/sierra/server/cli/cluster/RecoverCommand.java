@@ -1,7 +1,7 @@
 package io.sierra.server.cli.cluster;
 
-import io.sierra.cluster.Survivor;
-import io.sierra.cluster.Survivor.Partition;
+import io.sierra.cluster.SingleNodeRecovery;
+import io.sierra.cluster.SingleNodeRecovery.Partition;
 import io.sierra.server.cli.store.StoreCommand;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
@@ -45,7 +45,7 @@ public final class RecoverCommand extends StoreCommand {
     @Override
     public Integer call() throws IOException, SettingsException {
         Path directory = dataDirectory();
-        try (Survivor survivor = Survivor.open(directory)) {
+        try (SingleNodeRecovery survivor = SingleNodeRecovery.open(directory)) {
             report(survivor);
             if (!yes && !isConfirmed()) {
                 out().println("nothing was changed");
@@ -62,7 +62,7 @@ public final class RecoverCommand extends StoreCommand {
         return 0;
     }
 
-    private void report(Survivor survivor) {
+    private void report(SingleNodeRecovery survivor) {
         PrintWriter out = out();
         List<Partition> partitions = survivor.partitions();
         out.printf("node %d has, and nothing before it is missing:%n", survivor.nodeIndex());
@@ -88,7 +88,7 @@ public final class RecoverCommand extends StoreCommand {
             out.println("out of service, see 'sierradb verify': partitions " + text(damaged));
         }
         out.println(
-                "Given up is whatever came behind that and only the other nodes had, even if it was"
+                "This gives up all later events that only the other nodes had, even if they were"
                         + " acknowledged.");
         out.flush();
     }

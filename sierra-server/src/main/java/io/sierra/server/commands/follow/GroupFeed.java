@@ -105,7 +105,7 @@ final class GroupFeed implements Feed, GroupMember {
     /** Last EACK, which any connection may send. */
     private long acknowledgedNanos = System.nanoTime();
 
-    private @Nullable Stint stint;
+    private @Nullable Assignment assignment;
     private long nextCursor;
     private long generation = NONE;
     private boolean isStarted;
@@ -206,8 +206,8 @@ final class GroupFeed implements Feed, GroupMember {
 
     @Override
     public synchronized void resume() {
-        if (stint != null) {
-            stint.subscription().resume();
+        if (assignment != null) {
+            assignment.subscription().resume();
         }
     }
 
@@ -227,8 +227,8 @@ final class GroupFeed implements Feed, GroupMember {
                 movedBy += WORTH_STORING;
             }
         }
-        if (stint != null) {
-            stint.subscription().acknowledge(cursor);
+        if (assignment != null) {
+            assignment.subscription().acknowledge(cursor);
         }
     }
 
@@ -256,11 +256,11 @@ final class GroupFeed implements Feed, GroupMember {
 
     @Override
     public Progress progress() throws IOException {
-        Stint current;
+        Assignment current;
         long sent;
         long acknowledged;
         synchronized (this) {
-            current = stint;
+            current = assignment;
             sent = nextCursor;
             acknowledged = nextCursor - unacknowledged.size();
         }
@@ -372,17 +372,17 @@ final class GroupFeed implements Feed, GroupMember {
         long now = System.nanoTime();
         if (unreadable.isDue(now)) {
             Set<Integer> own;
-            Stint current;
+            Assignment current;
             synchronized (this) {
                 own = Set.copyOf(reading.keySet());
-                current = stint;
+                current = assignment;
             }
             unreadable.look(own, partitionId -> problemOf(partitionId, current), now);
         }
         return unreadable.ids();
     }
 
-    private @Nullable String problemOf(int partitionId, @Nullable Stint current) {
+    private @Nullable String problemOf(int partitionId, @Nullable Assignment current) {
         Failure failure = subscriptions.problemOf(partitionId);
         if (failure != null) {
             return ErrorReplies.of(failure);
@@ -466,22 +466,22 @@ final class GroupFeed implements Feed, GroupMember {
         subscriber.onAssigned(new Assigned(positionsToReadAt()));
         subscriber.flush();
         if (!reading.isEmpty()) {
-            Stint fresh = new Stint();
-            stint = fresh;
+            Assignment fresh = new Assignment();
+            assignment = fresh;
             fresh.begin();
         }
     }
 
     private void endStint() {
-        Stint old = stint;
-        stint = null;
+        Assignment old = assignment;
+        assignment = null;
         if (old != null) {
             old.subscription().end();
         }
     }
 
-    private synchronized boolean isCurrent(Stint one) {
-        return stint == one;
+    private synchronized boolean isCurrent(Assignment one) {
+        return assignment == one;
     }
 
     private Map<Integer, Long> positionsToReadAt() {
@@ -516,7 +516,7 @@ final class GroupFeed implements Feed, GroupMember {
     }
 
     /** The time between two changes of the partitions. Once it is over it delivers nothing more. */
-    private final class Stint implements Subscriber {
+    private final class Assignment implements Subscriber {
         private @Nullable Subscription subscription;
 
         void begin() {
@@ -579,7 +579,7 @@ final class GroupFeed implements Feed, GroupMember {
         private boolean noted(long cursor, EventView event) {
             synchronized (GroupFeed.this) {
                 Partition partition = partitions.get(event.partitionId());
-                if (stint != this || partition == null) {
+                if (assignment != this || partition == null) {
                     return false;
                 }
                 long sequence = event.partitionSequence();
@@ -597,7 +597,7 @@ final class GroupFeed implements Feed, GroupMember {
         /** Notes positions; returns false if the client must not be told them any more. */
         private boolean noted(Positions positions) {
             synchronized (GroupFeed.this) {
-                if (stint != this) {
+                if (assignment != this) {
                     return false;
                 }
                 note(positions);
