@@ -87,8 +87,10 @@
 
     <!-- What Agrona, Netty and mapped files want of the JVM, so that no warning greets the user. -->
     <jvm.flags>--enable-native-access=ALL-UNNAMED --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.flags>
-    <!-- Most tests end before the optimizing compiler has paid off. Modules with simulations turn it on. -->
+    <!-- Most tests end before the optimizing compiler has paid off. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
+    <!-- For modules with simulations and code without locks: it compiles only what is twenty times as hot as usual. -->
+    <tests.optimizing>-XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=12000 -XX:Tier4CompileThreshold=300000 -XX:Tier4BackEdgeThreshold=400000</tests.optimizing>
   </properties>
 
   <dependencyManagement>
@@ -317,6 +319,7 @@
           <configuration>
             <doclint>all,-missing</doclint>
             <quiet>true</quiet>
+            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
             <notimestamp>true</notimestamp>
             <detectOfflineLinks>false</detectOfflineLinks>
             <!-- Examples are tests, so that they stay true. -->

@@ -13,7 +13,7 @@
   <description>Partitions and their replication by quorum.</description>
 
   <properties>
-    <tests.compiler>-XX:TieredStopAtLevel=4</tests.compiler>
+    <tests.compiler>${tests.optimizing}</tests.compiler>
   </properties>
 
   <dependencies>

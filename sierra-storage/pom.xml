@@ -13,7 +13,7 @@
   <description>The event store without a server, for use inside a program.</description>
 
   <properties>
-    <tests.compiler>-XX:TieredStopAtLevel=4</tests.compiler>
+    <tests.compiler>${tests.optimizing}</tests.compiler>
   </properties>
 
   <dependencies>

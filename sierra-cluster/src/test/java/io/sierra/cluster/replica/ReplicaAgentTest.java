@@ -159,7 +159,7 @@ final class ReplicaAgentTest {
 
     @Test
     void doWork_appendInTheRoundInWhichTheLeadershipEnds_hasAnUnknownOutcome() {
-        agent.bootstrap(/* from= */ 0);
+        agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         for (int i = 0; i < 100; i++) {
             doWork();
@@ -178,7 +178,7 @@ final class ReplicaAgentTest {
 
     @Test
     void doWork_diskWithoutRoom_leavesAppendsToTheNextLeader() {
-        agent.bootstrap(/* from= */ 0);
+        agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         disk.setUsableBytes(0);
@@ -203,7 +203,7 @@ final class ReplicaAgentTest {
     /** No appends arrive that would notice it. */
     @Test
     void doWork_roomForANextSegmentAgain_isNoticed() {
-        agent.bootstrap(/* from= */ 0);
+        agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         disk.setUsableBytes((32 << 20) + StoreOptions.MIN_SEGMENT_BYTES / 2);
@@ -219,7 +219,7 @@ final class ReplicaAgentTest {
     /** A repeat of a stored event needs no room. */
     @Test
     void doWork_tooManyDisksWithoutRoom_refusesWhatIsNewAtOnce() {
-        agent.bootstrap(/* from= */ 0);
+        agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         List<AppendResult> results = new ArrayList<>();
@@ -249,7 +249,7 @@ final class ReplicaAgentTest {
     /** An old copy of this disk must not drop the event when others have forgotten it. */
     @Test
     void doWork_bucketThatIsWrittenAllTheTime_notesWhatIsConfirmed() throws IOException {
-        agent.bootstrap(/* from= */ 0);
+        agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER), 1, List.of(SELF)));
         passSecondsWithAnswers(1);
         List<AppendResult> results = new ArrayList<>();

@@ -62,7 +62,7 @@ final class LastSegmentRecovery {
     private long notedDurableEnd;
 
     /** Offset of the last loss of acknowledged data, or -1. */
-    private long lastRot = -1;
+    private long lastCorruption = -1;
 
     /** Whether the bucket has replicas elsewhere, to which it may have promised something. */
     private boolean isReplicated;
@@ -138,7 +138,7 @@ final class LastSegmentRecovery {
                 long contentEnd = Math.min(search.contentEnd(), file.size());
                 rewrite(file, search.window(), start, Math.min(end, contentEnd), COPY_BYTES);
             }
-            if (lastRot >= 0 && !isEndNoted() && !search.isZeroFrom(end)) {
+            if (lastCorruption >= 0 && !isEndNoted() && !search.isZeroFrom(end)) {
                 file.sync();
                 end = noteDurableEnd(file, end);
             }
@@ -170,11 +170,13 @@ final class LastSegmentRecovery {
      */
     private void noteUnread(FrameSearch search) throws IOException {
         boolean isUnread =
-                lastRot >= 0
-                        && lastRot >= notedDurableEnd // else a frame tells it
-                        && (search.isLossKnownAt(lastRot)
-                                || search.window().problemIn(lastRot, Long.MAX_VALUE) != null);
-        notes.setUnread(isUnread ? new DamageNotes.Unread(segment.segmentNumber(), lastRot) : null);
+                lastCorruption >= 0
+                        && lastCorruption >= notedDurableEnd // else a frame tells it
+                        && (search.isLossKnownAt(lastCorruption)
+                                || search.window().problemIn(lastCorruption, Long.MAX_VALUE)
+                                        != null);
+        notes.setUnread(
+                isUnread ? new DamageNotes.Unread(segment.segmentNumber(), lastCorruption) : null);
         notes.saveIfPossible();
     }
 
@@ -308,7 +310,7 @@ final class LastSegmentRecovery {
     /** Keeps no more events in memory than a bucket that is running. */
     private void cutLongIndex(long offset) {
         if (index.eventCount() > (long) BucketWriter.MAX_INDEXES * files.lengths().maxEvents()
-                && lastRot < 0
+                && lastCorruption < 0
                 && logs.values().stream().allMatch(log -> log.damage() == null)) {
             index = indexes.cut(index, () -> LogReplay.bookmark(offset, logs.values()));
         }
@@ -371,7 +373,7 @@ final class LastSegmentRecovery {
     }
 
     private void noteCorruption(long offset, int partitionId, String problem) {
-        lastRot = offset;
+        lastCorruption = offset;
         LOG.error("damaged: {}", problem);
         findings.add("damaged: " + problem);
         PartitionLog log = logs.get(partitionId);

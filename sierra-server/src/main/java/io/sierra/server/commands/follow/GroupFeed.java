@@ -244,7 +244,7 @@ final class GroupFeed implements Feed, GroupMember {
                 return;
             }
             hasEnded = true;
-            endStint();
+            endAssignment();
         }
         groups.leave(groupName, this);
     }
@@ -410,7 +410,7 @@ final class GroupFeed implements Feed, GroupMember {
             boolean isOpen;
             synchronized (this) {
                 isOpen = !hasEnded;
-                endStint();
+                endAssignment();
             }
             if (isOpen) {
                 subscriber.onError(error);
@@ -462,7 +462,7 @@ final class GroupFeed implements Feed, GroupMember {
     /** Goes on with the partitions that it has now, and tells the client which they are. */
     private void readAnew() {
         assert Thread.holdsLock(pushes);
-        endStint();
+        endAssignment();
         subscriber.onAssigned(new Assigned(positionsToReadAt()));
         subscriber.flush();
         if (!reading.isEmpty()) {
@@ -472,7 +472,7 @@ final class GroupFeed implements Feed, GroupMember {
         }
     }
 
-    private void endStint() {
+    private void endAssignment() {
         Assignment old = assignment;
         assignment = null;
         if (old != null) {
