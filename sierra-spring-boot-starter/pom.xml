@@ -140,6 +140,20 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <!-- For the faults of connections; the server itself is not needed. -->
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-server</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-webmvc-test</artifactId>
           <scope>test</scope>

@@ -114,7 +114,8 @@ final class Database {
         try {
             createTables();
         } catch (Exception e) {
-            if (e instanceof RuntimeException lasting && !isTransient(e)) {
+            if (e instanceof RuntimeException lasting
+                    && (e instanceof IllegalStateException || !isTransient(e))) {
                 throw lasting;
             }
             LOG.log(Level.WARNING, "the database for processors is away: {0}", e.toString());

@@ -1,6 +1,7 @@
 package io.sierra.client.test;
 
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -108,21 +109,32 @@ final class FaultyDatabase {
         Object around(String method, Call call) throws Throwable;
     }
 
+    /** Gives a proxy its own identity: Spring finds transactions by their data sources. */
+    private static Object ofObject(Object proxy, Method method, Object[] arguments) {
+        return switch (method.getName()) {
+            case "equals" -> proxy == arguments[0];
+            case "hashCode" -> System.identityHashCode(proxy);
+            default -> "a faulty database";
+        };
+    }
+
     private static <T> T proxy(Class<T> type, T target, Fault fault) {
         Object proxy =
                 Proxy.newProxyInstance(
                         type.getClassLoader(),
                         new Class<?>[] {type},
-                        (_, method, arguments) ->
-                                fault.around(
-                                        method.getName(),
-                                        () -> {
-                                            try {
-                                                return method.invoke(target, arguments);
-                                            } catch (InvocationTargetException e) {
-                                                throw e.getCause();
-                                            }
-                                        }));
+                        (self, method, arguments) ->
+                                method.getDeclaringClass() == Object.class
+                                        ? ofObject(self, method, arguments)
+                                        : fault.around(
+                                                method.getName(),
+                                                () -> {
+                                                    try {
+                                                        return method.invoke(target, arguments);
+                                                    } catch (InvocationTargetException e) {
+                                                        throw e.getCause();
+                                                    }
+                                                }));
         return type.cast(proxy);
     }
 }

@@ -314,7 +314,7 @@ class ProcessorTest {
             new ProcessorMetrics(second).bindTo(registry);
             append(1);
             await(() -> registry.get("sierra.processor.retries").functionCounter().count() > 0);
-            assertThat(registry.getMeters()).hasSize(4);
+            assertThat(registry.getMeters()).hasSize(5);
         }
     }
 
