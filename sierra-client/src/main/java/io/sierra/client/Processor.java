@@ -200,10 +200,7 @@ public final class Processor<E> {
         return intoSql(new PlainTransactions(database), handler);
     }
 
-    /**
-     * The same in the transactions of a framework. The {@link #timeLimit} holds for each of them as
-     * a whole.
-     */
+    /** The same in the transactions of a framework. It may end one after the {@link #timeLimit}. */
     public Subscription intoSql(Transactions transactions, SqlHandler<E> handler) {
         SqlStore store = new SqlStore(transactions, timeLimit, name).prepared();
         return start(

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedObject;
@@ -28,6 +29,11 @@ import org.springframework.util.StringUtils;
 
 /** A method with {@link Projection} or {@link Reaction}, and the way in which it takes events. */
 final class HandlerMethod {
+    /** Most beans, which have no handlers and many methods to look through. */
+    private static final Pattern LIBRARY =
+            Pattern.compile(
+                    "(org.springframework|io.micrometer|com.zaxxer|tools.jackson|jakarta|io.sierra.client)\\.");
+
     private static final Set<Integer> LEAVING =
             Set.of(
                     Propagation.REQUIRES_NEW.value(),
@@ -83,7 +89,7 @@ final class HandlerMethod {
         for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
             Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
             if (type == null
-                    || type.getName().startsWith("org.springframework.")
+                    || LIBRARY.matcher(type.getName()).lookingAt()
                     || name.startsWith("scopedTarget.")) {
                 continue;
             }

@@ -35,7 +35,8 @@ public record SierraProperties(
      * @param enabled Whether this instance runs them.
      * @param retries How often an event is tried again before it is parked.
      * @param retryPause Pause before the first retry. It doubles with each further one.
-     * @param timeLimit Time after which a transaction is given up, and repeated with more time.
+     * @param timeLimit Longest statement or pause in a transaction, which is then repeated with
+     *     more time.
      * @param reactionsWithoutDatabase Whether reactions keep their positions in the event store.
      *     Instances cannot share their work then.
      */

@@ -6,6 +6,7 @@ import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -30,7 +31,9 @@ public final class SpringTransactions implements Transactions {
         TransactionTemplate template = new TransactionTemplate(manager);
         template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
         template.setIsolationLevel(isolation);
-        template.setTimeout((int) timeLimit.toSeconds() + MARGIN_SECONDS);
+        if (hasOwnTimeout()) {
+            template.setTimeout((int) timeLimit.toSeconds() + MARGIN_SECONDS);
+        }
         template.executeWithoutResult(status -> {
             if (manager instanceof ResourceTransactionManager
                     && !TransactionSynchronizationManager.hasResource(database)) {
@@ -40,6 +43,16 @@ public final class SpringTransactions implements Transactions {
             }
             work.run(DataSourceUtils.getConnection(database), SpringTransactions::afterEnd);
         });
+    }
+
+    /**
+     * Whether the manager would end a transaction before its limit. Others get no time-out, which
+     * costs a timer for each statement: the work sets the same limit on its connection.
+     */
+    private boolean hasOwnTimeout() {
+        return !(manager instanceof ResourceTransactionManager
+                && manager instanceof AbstractPlatformTransactionManager local
+                && local.getDefaultTimeout() == TransactionDefinition.TIMEOUT_DEFAULT);
     }
 
     private static void afterEnd(Runnable task) {

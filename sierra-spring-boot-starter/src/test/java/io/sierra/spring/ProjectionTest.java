@@ -32,6 +32,7 @@ import org.springframework.boot.jdbc.autoconfigure.JdbcTemplateAutoConfiguration
 import org.springframework.boot.jooq.autoconfigure.JooqAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
+import org.springframework.boot.transaction.autoconfigure.TransactionManagerCustomizationAutoConfiguration;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -219,6 +220,29 @@ class ProjectionTest extends StarterTest {
     private static Status statusOf(ApplicationContext context, String name) {
         return Objects.requireNonNull(context.getBean(Processors.class).states().get(name))
                 .status();
+    }
+
+    record Slow(JdbcClient jdbc) {
+        @Projection(name = "slow")
+        void on(ShopEvent event) throws InterruptedException {
+            Thread.sleep(1_100);
+            jdbc.sql("INSERT INTO orders VALUES ('late')").update();
+        }
+    }
+
+    @Test
+    void defaultTimeoutOfSpring_parksNothing() {
+        withJdbc.withPropertyValues("spring.transaction.default-timeout=1s")
+                .withConfiguration(
+                        AutoConfigurations.of(
+                                TransactionManagerCustomizationAutoConfiguration.class))
+                .withUserConfiguration(Slow.class)
+                .run(context -> {
+                    assertThat(context.getBean(JdbcTransactionManager.class).getDefaultTimeout())
+                            .isOne();
+                    awaitPast(context, "slow", append("a", new Placed("c", 1)));
+                });
+        assertThat(number("SELECT COUNT(*) FROM orders")).isOne();
     }
 
     @Test
