@@ -11,6 +11,9 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +36,7 @@ final class BucketAgentTest {
     private static final long INTERVAL = TimeUnit.HOURS.toNanos(1);
 
     @TempDir Path directory;
+    private Faults faults;
     private EventStore store;
     private long start;
 
@@ -57,7 +61,9 @@ final class BucketAgentTest {
                 StoreOptions.defaults()
                         .withPartitioning(1, 1)
                         .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
-        store = EventStore.open(directory, options);
+        FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
+        faults = device.faults();
+        store = EventStore.open(device, options);
     }
 
     @AfterEach
@@ -71,6 +77,25 @@ final class BucketAgentTest {
         append(agent, start);
         append(agent, start);
         assertThat(syncsAtAnswer).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void always_showsNothingThatIsNotDurable() {
+        BucketAgent agent = agent(SyncPolicy.ALWAYS);
+        append(agent, start);
+        List<Long> visibleAtSync = new ArrayList<>();
+        Thread writer = Thread.currentThread();
+        faults.runBefore(
+                Faults.Operation.SYNC,
+                /* times= */ 1000,
+                () -> {
+                    if (Thread.currentThread().equals(writer)) {
+                        visibleAtSync.add(store.bucket(0).watermark(0).end());
+                    }
+                });
+        append(agent, start);
+        assertThat(visibleAtSync).containsOnly(1L);
+        assertThat(store.bucket(0).watermark(0).end()).isEqualTo(2);
     }
 
     @Test

@@ -80,6 +80,13 @@ final class LogFollowerTest {
     }
 
     @Test
+    void misfitOf_entryThatFollowsOneOfAHigherTerm_namesTheTerm() {
+        append(5, 1);
+        assertThat(log.misfitOf(entry(2, 4, 1, 1, log.digest())))
+                .isEqualTo("term of partition 0 should be 5 but is 4");
+    }
+
+    @Test
     void take_entryOfALowerTerm_replacesTheUnconfirmedOneAndAllBehindIt() {
         append(1, 1);
         int afterFirst = log.digest();
