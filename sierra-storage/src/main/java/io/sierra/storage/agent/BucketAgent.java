@@ -232,7 +232,7 @@ public final class BucketAgent implements Runnable {
             AppendRequest request = group.get(i);
             BucketStore store = batchOf(request).store();
             try {
-                store.announce(request.partitionKey(), request.events());
+                store.expect(request.partitionKey(), request.events());
             } catch (RuntimeException | Error e) {
                 fail(store, e);
             }

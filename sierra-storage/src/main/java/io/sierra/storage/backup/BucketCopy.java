@@ -137,7 +137,7 @@ final class BucketCopy implements AutoCloseable {
                     found.put(frame.partitionId(), lastEventIn(frame));
                     if (isLast) {
                         eventCount += frame.eventCount();
-                        advancePast(
+                        moveBehind(
                                 frame.partitionId(),
                                 frame.digest(),
                                 frame.logIndex(),
@@ -159,7 +159,7 @@ final class BucketCopy implements AutoCloseable {
         return new EventId(high, low);
     }
 
-    private void advancePast(int partitionId, int digest, long logIndex, long endSequence) {
+    private void moveBehind(int partitionId, int digest, long logIndex, long endSequence) {
         positions.put(
                 partitionId,
                 new Position(
@@ -230,7 +230,7 @@ final class BucketCopy implements AutoCloseable {
                                 .toArray(),
                         erased);
         noteOrder(partitionId, transaction);
-        advancePast(
+        moveBehind(
                 partitionId, digest, entry.logIndex(), before.nextSequence() + transaction.size());
         fileOffset += length;
         eventCount += events.size();

@@ -286,7 +286,7 @@ final class LastSegmentRecovery {
                             ? offset
                             : loseRest(offset, search.problemAt(offset), length);
                 }
-                case CORRUPTION_TO_END -> {
+                case ROT_TO_THE_END -> {
                     return loseRest(offset, search.problemAt(offset), length);
                 }
             }

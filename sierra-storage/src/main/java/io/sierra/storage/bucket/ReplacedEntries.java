@@ -85,7 +85,7 @@ final class ReplacedEntries {
                     // A segment may have a million entries: only the undecided ones are kept.
                     log.confirmBelow(frame.watermark(), entry -> ofLog.remove(entry.fileOffset()));
                 } else {
-                    log.skipPast(UnconfirmedEntry.of(frame), frame.digest());
+                    log.jumpBehind(UnconfirmedEntry.of(frame), frame.digest());
                     ofLog.clear(); // entries are lost, so nothing proves what is dead
                     withGaps.add(frame.partitionId());
                 }

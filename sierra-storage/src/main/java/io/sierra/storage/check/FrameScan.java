@@ -181,7 +181,7 @@ public final class FrameScan implements AutoCloseable {
                 tornTail = true;
                 yield end();
             }
-            case CORRUPTION_TO_END -> noteDamageToTheEnd(start);
+            case ROT_TO_THE_END -> noteDamageToTheEnd(start);
             case CORRUPTION -> {
                 knownValid = next;
                 offset = verdict == Verdict.DAMAGED_BODY ? after : next;

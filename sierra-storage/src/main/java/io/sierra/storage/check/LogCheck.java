@@ -225,7 +225,7 @@ final class LogCheck {
             Loss loss = state.lossBefore(entry.firstSequence());
             add(file, location, misfit + ": entries are missing", entry.partitionId(), loss);
         }
-        state.advancePast(entry, kept, location);
+        state.moveBehind(entry, kept, location);
         return misfit == null;
     }
 

@@ -42,7 +42,7 @@ final class LogEnds {
             case EVENTS, ERASED, TERM_START, LOST, CONFIGURATION -> {
                 LogFollower.Entry kept =
                         events == null ? LogFollower.Place.of(frame) : UnconfirmedEntry.of(frame);
-                stateOf(frame.partitionId()).advancePast(frame, kept, frame.fileOffset());
+                stateOf(frame.partitionId()).moveBehind(frame, kept, frame.fileOffset());
             }
             case DURABLE_END, FILLER, REPLICAS -> {}
         }

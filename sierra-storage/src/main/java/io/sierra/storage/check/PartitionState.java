@@ -69,12 +69,12 @@ public final class PartitionState<E extends LogFollower.Entry> {
      *
      * @param kept part of the entry
      */
-    public void advancePast(FrameReader entry, E kept, long location) {
+    public void moveBehind(FrameReader entry, E kept, long location) {
         if (log.misfitOf(entry) == null) {
             log.take(kept, entry.digest());
         } else {
             log.confirmUpTo(log.lastLogIndex(), confirmed);
-            log.skipPast(kept, entry.digest());
+            log.jumpBehind(kept, entry.digest());
             confirmed.accept(kept);
         }
         log.confirmBelow(entry.watermark(), confirmed);

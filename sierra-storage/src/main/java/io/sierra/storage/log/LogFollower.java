@@ -196,7 +196,7 @@ public final class LogFollower<E extends LogFollower.Entry> {
     }
 
     /** Goes on after an entry, whether it fits or not. All before it is taken for confirmed. */
-    public void skipPast(E entry, int entryDigest) {
+    public void jumpBehind(E entry, int entryDigest) {
         unconfirmed.clear();
         advancePast(entry, entryDigest);
         confirmedTerm = lastTerm;

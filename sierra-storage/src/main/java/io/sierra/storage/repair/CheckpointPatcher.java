@@ -89,7 +89,7 @@ final class CheckpointPatcher {
             return;
         }
         judge(entry.partitionId(), state.misfitOf(entry) == null);
-        state.advancePast(entry, Place.of(entry), 0);
+        state.moveBehind(entry, Place.of(entry), 0);
     }
 
     private void judge(int partitionId, boolean fits) {

@@ -101,7 +101,7 @@ final class CopyContents {
     private void onEntry(FrameReader entry) {
         PartitionState<Place> state = state(entry.partitionId());
         whole &= state.misfitOf(entry) == null;
-        state.advancePast(entry, Place.of(entry), 0);
+        state.moveBehind(entry, Place.of(entry), 0);
         int id = entry.partitionId();
         Loss added = new Loss(id, entry.firstSequence(), entry.endSequence());
         Map<ByteRange, Map<Integer, List<Loss>>> byRange =

@@ -263,7 +263,7 @@ final class LossAcceptance {
                             entry.firstSequence());
             accept(state, before, location, misfit);
         }
-        state.advancePast(entry, Place.of(entry), location);
+        state.moveBehind(entry, Place.of(entry), location);
     }
 
     /**

@@ -278,7 +278,7 @@ public final class FrameSearch implements AutoCloseable {
         if (isUnreadable || fileOffset < provenEnd || isLossKnownAt(fileOffset)) {
             return nextValid >= 0 || verdict == Verdict.DAMAGED_BODY
                     ? Interruption.CORRUPTION
-                    : Interruption.CORRUPTION_TO_END;
+                    : Interruption.ROT_TO_THE_END;
         }
         if (nextValid >= 0) {
             return largestDurableEnd > fileOffset
@@ -289,7 +289,7 @@ public final class FrameSearch implements AutoCloseable {
             return Interruption.END;
         }
         return fileOffset == SegmentHeader.LENGTH_BYTES || isCutOff(fileOffset)
-                ? Interruption.CORRUPTION_TO_END
+                ? Interruption.ROT_TO_THE_END
                 : Interruption.TORN_TAIL;
     }
 

@@ -19,5 +19,5 @@ public enum Interruption {
     CORRUPTION,
 
     /** Corruption of such data whose end is unknown. */
-    CORRUPTION_TO_END
+    ROT_TO_THE_END
 }
