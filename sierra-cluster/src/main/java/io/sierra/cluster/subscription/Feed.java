@@ -3,9 +3,7 @@ package io.sierra.cluster.subscription;
 import java.io.IOException;
 import java.util.UUID;
 
-/**
- * Flow of events to a {@link Subscriber}: a {@link Subscription}, or several, one after another.
- */
+/** Flow of events to a {@link Subscriber}: a {@link Subscription}, or something built on one. */
 public interface Feed {
     /** Random id, by which clients acknowledge or end it. */
     UUID id();

@@ -42,6 +42,12 @@ final class Heartbeat {
         }
     }
 
+    /** Lets the silence and the patience begin anew. */
+    void restart() {
+        onSent();
+        isCutOff = false;
+    }
+
     boolean isDue() {
         return intervalNanos > 0 && nanosLeft() <= 0;
     }

@@ -1,5 +1,6 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.subscription.WatchedSources.Entry;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
@@ -12,14 +13,18 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +41,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>History and live events are read alike, from the log, so there is no point at which an event
  * could be lost or doubled between the two.
+ *
+ * <p>It can {@linkplain #changePartitions change its partitions} while it runs. Cursors count on,
+ * and whatever was sent can still be acknowledged.
  */
 public final class Subscription implements Feed {
     private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
@@ -61,34 +69,39 @@ public final class Subscription implements Feed {
     private final boolean outlivesFailures;
     private final Window window;
     private final Pump pump;
-    private final List<WatchedSource> watchedSources = new ArrayList<>();
-    private final SourcePositions positions;
-    private final int[] partitionIds;
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
     private final AtomicBoolean ended = new AtomicBoolean();
 
     /** Reasons why the last read of a partition has failed, by its id. Written by the pump. */
     private final Map<Integer, String> readProblems = new ConcurrentHashMap<>();
 
-    /** Sources that may have something to read. */
-    private final ArrivalQueue<WatchedSource> ready = new ArrivalQueue<>();
+    /** Tasks of other threads for the pump. */
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    /** Streams or partitions that are read. Replaced by the pump. */
+    @Published private volatile WatchedSources sources;
 
     /**
-     * Whether every source is watched and has been put into {@link #ready}. Nothing is read before,
-     * for otherwise the end would seem to be reached when only some sources had been read.
+     * Whether every source is watched and queued. Nothing is read before, for otherwise the end
+     * would seem to be reached when only some sources had been read.
      */
-    private volatile boolean started;
+    @Published private volatile boolean started;
 
     /** Cursor of the next event. Written by the pump. */
     @Published private volatile long nextCursor;
 
+    /**
+     * Creates a subscription that has not started.
+     *
+     * @param threads those that may read certain partitions, by their ids
+     */
     Subscription(
             UUID id,
             List<? extends Source> sources,
             SubscriptionSettings settings,
             Subscriber subscriber,
             SubscriptionOwner owner,
-            Executor executor) {
+            Function<int[], Executor> threads) {
         this.id = id;
         this.reader = owner.reader().withoutRetries();
         this.tails = owner.tails();
@@ -98,12 +111,8 @@ public final class Subscription implements Feed {
         this.outlivesFailures = subscriber.outlivesFailedPartitions();
         this.window = new Window(settings.window(), settings.acknowledgedEnd());
         this.nextCursor = settings.firstCursor();
-        this.pump = new Pump(executor, settings);
-        for (Source source : sources) {
-            watchedSources.add(new WatchedSource(source));
-        }
-        this.positions = new SourcePositions(sources);
-        this.partitionIds = sources.stream().mapToInt(Source::partitionId).distinct().toArray();
+        this.pump = new Pump(threads, settings, new SourcePositions(sources));
+        this.sources = new WatchedSources(sources, tails, pump);
     }
 
     @Override
@@ -113,19 +122,55 @@ public final class Subscription implements Feed {
 
     @Override
     public void start() {
-        for (WatchedSource watched : watchedSources) {
-            watched.source.watch(tails, watched);
-            ready.add(watched);
-            Failure reason = owner.outOfService(watched.source.partitionId());
+        watch(sources);
+        started = true;
+        pump.signal();
+    }
+
+    private void watch(WatchedSources fresh) {
+        fresh.watch();
+        for (Entry entry : fresh.all()) {
+            fresh.queue(entry);
+            Failure reason = owner.outOfService(entry.source.partitionId());
             if (reason != null) {
-                watched.onFailure(reason);
+                entry.onFailure(reason);
             }
         }
         if (ended.get()) {
-            unwatch();
+            fresh.unwatch();
         }
-        started = true;
+    }
+
+    /**
+     * Runs a task between two calls of the subscriber, in the place of their thread; {@link
+     * Subscriber#flush} follows. Tasks run in order, after {@link #start} and before {@link #end},
+     * even if the subscriber is not ready. Any thread; never blocks.
+     */
+    public void execute(Runnable task) {
+        tasks.add(task);
         pump.signal();
+    }
+
+    /**
+     * Reads these partitions from now on, and no others. Without any it tells nothing, not even
+     * heartbeats. Only for a task of {@link #execute}, in a subscription to partitions.
+     *
+     * @param starts sequence to read next, by the id of an existing partition
+     */
+    public void changePartitions(SortedMap<Integer, Long> starts) {
+        List<Source> partitions = new ArrayList<>();
+        starts.forEach(
+                (partitionId, next) -> partitions.add(new PartitionSource(partitionId, next)));
+        pump.restart(new SourcePositions(partitions));
+        sources.unwatch();
+        sources = new WatchedSources(partitions, tails, pump);
+        owner.onChanged(this);
+        watch(sources);
+    }
+
+    /** Whether it has ended, for whatever reason. Any thread. */
+    public boolean hasEnded() {
+        return ended.get();
     }
 
     @Override
@@ -143,20 +188,20 @@ public final class Subscription implements Feed {
     public void end() {
         if (ended.compareAndSet(false, true)) {
             owner.onEnded(this);
-            unwatch();
+            sources.unwatch();
             pump.cancelTimer();
         }
     }
 
     @Override
     public long heldBytes() {
-        return HELD_BYTES + (long) Source.HELD_BYTES * sourceCount();
+        return HELD_BYTES + sources.heldBytes();
     }
 
     @Override
     public Progress progress() throws IOException {
         List<Progress.Position> found = new ArrayList<>();
-        for (WatchedSource watched : watchedSources) {
+        for (Entry watched : sources.all()) {
             found.add(watched.source.progress(reader));
         }
         long acknowledged = window.acknowledgedEnd(); // before what was sent, which is not less
@@ -170,11 +215,7 @@ public final class Subscription implements Feed {
 
     /** Number of streams or partitions. */
     int sourceCount() {
-        return watchedSources.size();
-    }
-
-    private void unwatch() {
-        watchedSources.forEach(watched -> watched.source.unwatch(tails, watched));
+        return sources.size();
     }
 
     private void fail(Failure reason) {
@@ -183,50 +224,19 @@ public final class Subscription implements Feed {
         }
     }
 
-    /** A source on its way through {@link #ready}. */
-    private final class WatchedSource extends ArrivalQueue.Entry implements Watcher {
-        final Source source;
-
-        WatchedSource(Source source) {
-            this.source = source;
-        }
-
-        @Override
-        public void onArrival() {
-            if (ready.add(this)) {
-                pump.signal();
-            }
-        }
-
-        @Override
-        public void onArrival(EventView event) {
-            if (!pump.deliverAtOnce(source, event)) {
-                onArrival();
-            }
-        }
-
-        @Override
-        public void onFailure(Failure reason) {
-            if (outlivesFailures) {
-                onArrival(); // the pump puts it aside
-            } else {
-                fail(reason);
-            }
-        }
-    }
-
     /** The thread of the subscription. */
-    private final class Pump extends SerialTask {
+    private final class Pump extends SerialTask implements WatchedSources.Listener {
         private final boolean tellsCaughtUp;
         private final Heartbeat heartbeat;
-        private volatile @Nullable Future<?> timer;
+        @Published private volatile @Nullable Future<?> timer;
+        private SourcePositions positions;
 
         /** Sources that could not be read; they are tried again when {@link #isRetryDue}. */
-        private final Set<WatchedSource> unreadable = new LinkedHashSet<>();
+        private final Set<Entry> unreadable = new LinkedHashSet<>();
 
-        private volatile boolean isRetryDue = true;
+        @Published private volatile boolean isRetryDue = true;
 
-        /** Number of sources that have begun, which are the first in {@link #watchedSources}. */
+        /** Number of sources that have begun, which are the first in {@link #sources}. */
         private int begun;
 
         /** Number of events that this turn may still read. */
@@ -249,8 +259,15 @@ public final class Subscription implements Feed {
         /** Source whose events are being visited. */
         private @Nullable Source current;
 
-        Pump(Executor executor, SubscriptionSettings settings) {
-            super(executor);
+        /** Whether a task of {@link #execute} is running. */
+        private boolean isInTask;
+
+        Pump(
+                Function<int[], Executor> threads,
+                SubscriptionSettings settings,
+                SourcePositions positions) {
+            super(task -> threads.apply(sources.partitionIds()).execute(task));
+            this.positions = positions;
             this.tellsCaughtUp = settings.tellsCaughtUp();
             this.heartbeat =
                     new Heartbeat(
@@ -260,12 +277,30 @@ public final class Subscription implements Feed {
         }
 
         @Override
+        public void onQueued() {
+            signal();
+        }
+
+        @Override
+        public void onFailure(Entry entry, Failure reason) {
+            if (outlivesFailures) {
+                entry.onArrival(); // the next turn puts it aside
+            } else {
+                fail(reason);
+            }
+        }
+
+        @Override
         protected void work() {
             if (ended.get() || !started) {
                 return;
             }
             try {
-                deliver();
+                if (!tasks.isEmpty()) {
+                    runTasks();
+                } else if (sources.size() > 0) {
+                    deliver();
+                }
             } catch (IOException | RuntimeException | Error e) {
                 failBecauseOf(e);
             }
@@ -275,6 +310,26 @@ public final class Subscription implements Feed {
                 subscriber.onFailure(reason);
             }
             subscriber.flush();
+        }
+
+        private void runTasks() {
+            isInTask = true;
+            while (!tasks.isEmpty() && !ended.get()) {
+                tasks.remove().run();
+            }
+            isInTask = false;
+            signal(); // other partitions may need another thread
+        }
+
+        /** Forgets what it knows of the sources, as others take their place. */
+        void restart(SourcePositions newPositions) {
+            assert isInTask : "partitions change only in a task of the subscription";
+            positions = newPositions;
+            unreadable.clear();
+            readProblems.clear();
+            begun = 0;
+            moved = true;
+            heartbeat.restart();
         }
 
         /**
@@ -292,7 +347,8 @@ public final class Subscription implements Feed {
          *
          * @return whether it was delivered; otherwise it has to be read
          */
-        boolean deliverAtOnce(Source source, EventView event) {
+        @Override
+        public boolean take(Source source, EventView event) {
             if (!tryEnter()) {
                 return false;
             }
@@ -305,10 +361,10 @@ public final class Subscription implements Feed {
 
         private boolean isAtEnd() {
             return started
-                    && begun == watchedSources.size()
+                    && begun == sources.size()
                     && !ended.get()
                     && failure.get() == null
-                    && ready.isEmpty()
+                    && !sources.hasQueued()
                     && subscriber.isReady();
         }
 
@@ -332,14 +388,14 @@ public final class Subscription implements Feed {
         private void deliver() throws IOException {
             budget = SLICE_EVENTS;
             if (isRetryDue) {
-                unreadable.forEach(ready::add);
+                unreadable.forEach(sources::queue);
                 unreadable.clear();
             }
             if (!begin()) {
                 return;
             }
             boolean canGoOn = true;
-            while (canGoOn && budget > 0 && failure.get() == null) {
+            while (canGoOn && budget > 0 && failure.get() == null && tasks.isEmpty()) {
                 canGoOn = subscriber.isReady() && !tellIfCaughtUp() && readNext();
                 if (full) {
                     full = false;
@@ -360,13 +416,13 @@ public final class Subscription implements Feed {
          */
         private boolean begin() throws IOException {
             if (outlivesFailures) {
-                begun = watchedSources.size(); // no position has to be looked for
+                begun = sources.size(); // no position has to be looked for
             }
-            while (begun < watchedSources.size() && budget > 0) {
+            while (begun < sources.size() && budget > 0) {
                 if (isNextLoading() || !isRetryDue) {
                     return false;
                 }
-                Source source = watchedSources.get(begun).source;
+                Source source = sources.all().get(begun).source;
                 Failure reason = owner.outOfService(source.partitionId());
                 if (reason != null) {
                     fail(reason); // found while it was loading
@@ -381,7 +437,7 @@ public final class Subscription implements Feed {
                     beat();
                 }
             }
-            if (begun < watchedSources.size()) {
+            if (begun < sources.size()) {
                 signal();
                 return false;
             }
@@ -389,7 +445,7 @@ public final class Subscription implements Feed {
         }
 
         private boolean isNextLoading() {
-            return owner.isLoading(watchedSources.get(begun).source.partitionId());
+            return owner.isLoading(sources.all().get(begun).source.partitionId());
         }
 
         private void retryLater() {
@@ -407,7 +463,7 @@ public final class Subscription implements Feed {
 
         /** Whether no source has anything, even if the window is closed. */
         private boolean tellIfCaughtUp() {
-            if (!ready.isEmpty()) {
+            if (sources.hasQueued()) {
                 return false;
             }
             if (!unreadable.isEmpty()) {
@@ -425,7 +481,7 @@ public final class Subscription implements Feed {
         private boolean readNext() throws IOException {
             // With a filter a read is worth it even so: events that are not wanted need no window.
             boolean worthIt = filter != EventFilter.ALL || window.isOpenFor(nextCursor);
-            WatchedSource watched = worthIt ? ready.poll() : null;
+            Entry watched = worthIt ? sources.poll() : null;
             if (watched == null) {
                 return false;
             }
@@ -451,7 +507,7 @@ public final class Subscription implements Feed {
             }
             readProblems.remove(source.partitionId());
             if (more || windowClosed) { // the event that had to stay may be the last one
-                ready.add(watched);
+                sources.queue(watched);
             }
             return !windowClosed;
         }
@@ -461,7 +517,7 @@ public final class Subscription implements Feed {
                     && !owner.isLoading(source.partitionId());
         }
 
-        private void putAside(WatchedSource watched) {
+        private void putAside(Entry watched) {
             unreadable.add(watched);
             retryLater();
         }
@@ -497,12 +553,12 @@ public final class Subscription implements Feed {
             int unheard = firstUnheard();
             boolean isCutOff = unheard != Connectivity.COMPLETE;
             if (heartbeat.isDue()) {
-                if (!isCutOff && begun == watchedSources.size() && subscriber.isReady()) {
+                if (!isCutOff && begun == sources.size() && subscriber.isReady()) {
                     subscriber.onHeartbeat(positions);
                 }
                 heartbeat.onSent();
             }
-            boolean isAllSent = ready.isEmpty() || begun < watchedSources.size();
+            boolean isAllSent = !sources.hasQueued() || begun < sources.size();
             if (heartbeat.isOver(isCutOff) && isAllSent) {
                 fail(new Failure.NoLeader(unheard));
             }
@@ -516,7 +572,7 @@ public final class Subscription implements Feed {
             Connectivity connectivity = owner.connectivity();
             return outlivesFailures && connectivity.hearsMajority()
                     ? Connectivity.COMPLETE
-                    : connectivity.firstUnheard(partitionIds);
+                    : connectivity.firstUnheard(sources.partitionIds());
         }
 
         /** Cancels the timer, which would keep an ended subscription in memory. */

@@ -22,6 +22,9 @@ interface SubscriptionOwner {
     /** Whether a partition cannot be read yet; {@link Subscription#resume} follows. */
     boolean isLoading(int partitionId);
 
+    /** Notes that a subscription has other sources. It may have ended meanwhile. */
+    void onChanged(Subscription subscription);
+
     void onEnded(Subscription subscription);
 
     void onEnded(LongPoll poll);

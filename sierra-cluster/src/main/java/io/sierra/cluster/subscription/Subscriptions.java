@@ -15,7 +15,8 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -56,7 +57,10 @@ public final class Subscriptions implements AutoCloseable {
 
     private final ScheduledThreadPoolExecutor timer;
     private final Tails tails;
-    private final Set<Subscription> open = ConcurrentHashMap.newKeySet();
+
+    /** Subscriptions, each with the number that it adds to {@link #sources}. */
+    private final Map<Subscription, Integer> open = new ConcurrentHashMap<>();
+
     private final AtomicInteger sources = new AtomicInteger();
     private final AtomicInteger waitingPolls = new AtomicInteger();
     private final SubscriptionOwner owner = new Owner();
@@ -95,15 +99,10 @@ public final class Subscriptions implements AutoCloseable {
     }
 
     /** Threads that read these: a wait for another node must not hold up other readers. */
-    private Executor threadsFor(List<? extends Source> read) {
-        if (reader.nearby() == reader) {
-            return threads;
-        }
-        int[] partitionIds = read.stream().mapToInt(Source::partitionId).distinct().toArray();
-        return task -> {
-            boolean isNear = IntStream.of(partitionIds).allMatch(reader::isNear);
-            (isNear ? threads : patientThreads).execute(task);
-        };
+    private Executor threadsFor(int[] partitionIds) {
+        boolean isNear =
+                reader.nearby() == reader || IntStream.of(partitionIds).allMatch(reader::isNear);
+        return isNear ? threads : patientThreads;
     }
 
     private static ThreadFactory daemons(String prefix) {
@@ -121,7 +120,7 @@ public final class Subscriptions implements AutoCloseable {
      */
     public void onLoaded(int bucketId) {
         tails.onBatch(bucketId);
-        open.forEach(Subscription::resume);
+        open.keySet().forEach(Subscription::resume);
     }
 
     /**
@@ -182,24 +181,43 @@ public final class Subscriptions implements AutoCloseable {
      *
      * @param acknowledgedEnd exclusive end of the cursors that have been acknowledged
      * @param firstCursor of its first event
+     * @deprecated a subscription can {@linkplain Subscription#changePartitions change its
+     *     partitions}
      */
+    @Deprecated
     public Subscription open(
             Subscribe command,
             EventFilter filter,
             Subscriber subscriber,
             long acknowledgedEnd,
             long firstCursor) {
-        List<? extends Source> read = sourcesOf(command);
+        SubscriptionSettings settings =
+                SubscriptionSettings.of(command, filter, acknowledgedEnd, firstCursor);
+        return open(sourcesOf(command), settings, subscriber);
+    }
+
+    /**
+     * Makes a subscription that {@linkplain Subscription#changePartitions gets its partitions}
+     * later. It tells each time that it has caught up.
+     *
+     * @param window events sent beyond the last acknowledged one, at least 1
+     * @param heartbeatMillis silence after which the subscriber is told the positions; 0: never
+     */
+    public Subscription openWithoutPartitions(
+            long window, long heartbeatMillis, EventFilter filter, Subscriber subscriber) {
+        SubscriptionSettings settings =
+                new SubscriptionSettings(
+                        filter, window, /* tellsCaughtUp= */ true, heartbeatMillis);
+        return open(List.of(), settings, subscriber);
+    }
+
+    private Subscription open(
+            List<? extends Source> read, SubscriptionSettings settings, Subscriber subscriber) {
         Subscription subscription =
                 new Subscription(
-                        UUID.randomUUID(),
-                        read,
-                        SubscriptionSettings.of(command, filter, acknowledgedEnd, firstCursor),
-                        subscriber,
-                        owner,
-                        threadsFor(read));
-        sources.addAndGet(subscription.sourceCount());
-        open.add(subscription);
+                        UUID.randomUUID(), read, settings, subscriber, owner, this::threadsFor);
+        sources.addAndGet(read.size());
+        open.put(subscription, read.size());
         return subscription;
     }
 
@@ -231,6 +249,7 @@ public final class Subscriptions implements AutoCloseable {
             boolean tellsNext,
             PollListener listener) {
         List<? extends Source> read = sourcesOf(command);
+        int[] partitionIds = read.stream().mapToInt(Source::partitionId).distinct().toArray();
         LongPoll poll =
                 new LongPoll(
                         read,
@@ -241,7 +260,7 @@ public final class Subscriptions implements AutoCloseable {
                         tellsNext,
                         listener,
                         owner,
-                        threadsFor(read));
+                        task -> threadsFor(partitionIds).execute(task));
         sources.addAndGet(poll.sourceCount());
         return poll;
     }
@@ -283,8 +302,9 @@ public final class Subscriptions implements AutoCloseable {
                 .mapToInt(stream -> partitioning.partitionOf(stream.partitionKey()));
     }
 
+    /** Number of subscriptions that have something to follow. */
     public int count() {
-        return open.size();
+        return (int) open.values().stream().filter(count -> count > 0).count();
     }
 
     /** Number of polls that wait for events. */
@@ -305,7 +325,7 @@ public final class Subscriptions implements AutoCloseable {
     /** Ends all subscriptions, without a word, and the threads. */
     @Override
     public void close() {
-        open.forEach(Subscription::end);
+        open.keySet().forEach(Subscription::end);
         timer.shutdownNow();
         threads.shutdown();
         patientThreads.shutdown();
@@ -409,9 +429,17 @@ public final class Subscriptions implements AutoCloseable {
         }
 
         @Override
+        public void onChanged(Subscription subscription) {
+            int count = subscription.sourceCount();
+            Integer before = open.replace(subscription, count);
+            if (before != null) {
+                sources.addAndGet(count - before);
+            }
+        }
+
+        @Override
         public void onEnded(Subscription subscription) {
-            open.remove(subscription);
-            sources.addAndGet(-subscription.sourceCount());
+            sources.addAndGet(-Objects.requireNonNull(open.remove(subscription)));
         }
 
         @Override

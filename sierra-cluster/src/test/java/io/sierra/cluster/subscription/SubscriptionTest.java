@@ -17,6 +17,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -105,6 +107,9 @@ final class SubscriptionTest {
         public boolean isLoading(int partitionId) {
             return loading;
         }
+
+        @Override
+        public void onChanged(Subscription subscription) {}
 
         @Override
         public void onEnded(Subscription subscription) {
@@ -198,7 +203,7 @@ final class SubscriptionTest {
 
     private Subscription open(SubscriptionSettings settings, Source... sources) {
         return new Subscription(
-                UUID.randomUUID(), List.of(sources), settings, recorder, owner, executor);
+                UUID.randomUUID(), List.of(sources), settings, recorder, owner, _ -> executor);
     }
 
     private PartitionSource partition(int partitionId, long from) {
@@ -248,7 +253,7 @@ final class SubscriptionTest {
                         new SubscriptionSettings(EventFilter.ALL, 100, true, 0),
                         recorder,
                         owner,
-                        Runnable::run);
+                        _ -> Runnable::run);
         owner.whileStarting = subscription::resume;
         subscription.start();
         assertThat(recorder.take())
@@ -664,6 +669,91 @@ final class SubscriptionTest {
         owner.pass(200);
         owner.pass(200);
         assertThat(recorder.take()).endsWith(new Failure.NoLeader(0).toString());
+    }
+
+    private void change(Subscription subscription, Map<Integer, Long> starts) {
+        subscription.execute(() -> subscription.changePartitions(new TreeMap<>(starts)));
+        executor.runAll();
+    }
+
+    @Test
+    void changePartitions_keepsCursorsAndWindow() {
+        append(0, A);
+        append(1, StreamId.of("größe"));
+        append(1, StreamId.of("客户"));
+        Subscription subscription = open(2, partition(0, 0));
+        subscription.start();
+        executor.runAll();
+        assertThat(recorder.take()).containsExactly("0:0/0", "caughtup 0=1");
+
+        change(subscription, Map.of(1, 0L));
+        append(0, A);
+        executor.runAll();
+        assertThat(recorder.take()).containsExactly("1:1/0");
+        assertThat(tails.isWatched(0)).isFalse();
+
+        subscription.acknowledge(0);
+        executor.runAll();
+        assertThat(recorder.take()).containsExactly("2:1/1", "caughtup 1=2");
+    }
+
+    @Test
+    void changePartitions_toNone_isSilentUntilThereAreSome() {
+        Subscription subscription =
+                open(new SubscriptionSettings(EventFilter.ALL, 100, true, 10), partition(0, 0));
+        subscription.start();
+        change(subscription, Map.of());
+        owner.pass(1_000);
+        assertThat(recorder.take()).isEmpty();
+
+        change(subscription, Map.of(2, 0L));
+        assertThat(recorder.take()).containsExactly("caughtup 2=0");
+        owner.pass(10);
+        assertThat(recorder.take()).containsExactly("heartbeat 2=0");
+    }
+
+    @Test
+    void changePartitions_forgetsOneThatCannotBeRead() {
+        recorder.outlivesFailures = true;
+        append(0, A);
+        log.damage(0, new IOException("of the test"));
+        Subscription subscription = open(100, partition(0, 0));
+        subscription.start();
+        executor.runAll();
+
+        change(subscription, Map.of(1, 0L));
+
+        assertThat(recorder.take()).containsExactly("caughtup 1=0");
+        assertThat(subscription.readProblemOf(0)).isNull();
+    }
+
+    @Test
+    void changePartitions_whileItEnds_leavesNoWatcher() {
+        Subscription subscription = open(100, partition(0, 0));
+        subscription.start();
+        subscription.execute(() -> {
+            subscription.end();
+            subscription.changePartitions(new TreeMap<>(Map.of(1, 0L)));
+        });
+        executor.runAll();
+
+        assertThat(tails.isWatched(0)).isFalse();
+        assertThat(tails.isWatched(1)).isFalse();
+    }
+
+    @Test
+    void execute_runsBetweenStartAndEnd_evenIfTheSubscriberIsNotReady() {
+        recorder.ready = false;
+        Subscription subscription = open(100, partition(0, 0));
+        subscription.execute(() -> recorder.taken.add("first"));
+        subscription.execute(subscription::end);
+        subscription.execute(() -> recorder.taken.add("too late"));
+        executor.runAll();
+        assertThat(recorder.take()).isEmpty();
+
+        subscription.start();
+        executor.runAll();
+        assertThat(recorder.take()).containsExactly("first");
     }
 
     @Test

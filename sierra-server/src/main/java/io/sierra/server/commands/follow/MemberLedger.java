@@ -1,0 +1,262 @@
+package io.sierra.server.commands.follow;
+
+import io.sierra.cluster.subscription.Positions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.agrona.collections.LongArrayQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a member of a group was sent and has acknowledged, by partition.
+ *
+ * <p>It has a lock and no owner: an acknowledgement has to count once it is answered, while the
+ * threads of the subscription and of the group may both wait for a disk or another node. Nothing
+ * waits under the lock.
+ */
+final class MemberLedger {
+    /** Events left out of the group that are worth a new position. One that was sent always is. */
+    static final long WORTH_STORING = 1000;
+
+    /** Time for a client to acknowledge the events of partitions that others are to have. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final int SEQUENCE_BITS = 48;
+
+    /** Generation of the positions before there are any. */
+    private static final long NONE = -1;
+
+    /** What the group tells its member. */
+    sealed interface Order {
+        /** Partitions that it has, with the sequences at which new ones begin. */
+        record Assign(SortedMap<Integer, Long> partitions, long generation) implements Order {
+            /** Whether it changes nothing after this one. */
+            boolean repeats(Assign last) {
+                return generation == last.generation
+                        && partitions.keySet().equals(last.partitions.keySet());
+            }
+        }
+
+        /** Those of its partitions that others are to have. */
+        record GiveUp(Set<Integer> partitionIds) implements Order {}
+    }
+
+    /**
+     * What is read after an order.
+     *
+     * @param starts sequence to read next, by partition
+     * @param acknowledgedEnd exclusive end of the cursors that need no acknowledgement any more
+     */
+    record Change(SortedMap<Integer, Long> starts, long acknowledgedEnd) {}
+
+    /**
+     * A wait for acknowledgements.
+     *
+     * @param sinceMillis its beginning, which each step of the client renews
+     * @param acknowledgedNanos last EACK, even one without effect
+     */
+    record Waiting(long sinceMillis, long sinceNanos, long acknowledgedNanos) {}
+
+    /**
+     * The ledger at one instant.
+     *
+     * @param orders number of those that it has followed
+     * @param reading ids of the partitions that are being read
+     * @param positions exclusive ends of what is acknowledged, of all its partitions
+     * @param givenUp those of the partitions that others can have now
+     * @param moved how far the positions have ever moved, in the unit of {@link #WORTH_STORING}
+     * @param waiting null if all events are acknowledged
+     */
+    record Snapshot(
+            long generation,
+            long orders,
+            Set<Integer> reading,
+            Map<Integer, Long> positions,
+            Map<Integer, Long> givenUp,
+            long moved,
+            @Nullable Waiting waiting) {}
+
+    /** Progress in a partition. */
+    private static final class Partition {
+        final int id;
+
+        /** Sequence to read next. */
+        long next;
+
+        /** Sequence up to which everything is acknowledged, exclusive. */
+        long acknowledged;
+
+        /** Number of events that were sent and not acknowledged. */
+        int open;
+
+        Partition(int id) {
+            this.id = id;
+        }
+    }
+
+    /** All partitions that it has had in this generation, by id. */
+    private final Map<Integer, Partition> partitions = new HashMap<>();
+
+    /** Partitions that are being read, by id. */
+    private final Map<Integer, Partition> reading = new HashMap<>();
+
+    /** Partitions that others are to have, and when the client's time is over. */
+    private final Map<Partition, Long> leaving = new HashMap<>();
+
+    /** Partition and sequence of each event that was sent and not acknowledged. */
+    private final LongArrayQueue unacknowledged = new LongArrayQueue(Long.MIN_VALUE);
+
+    private long generation = NONE;
+    private long orders;
+    private long nextCursor;
+    private long moved;
+    private long waitMillis;
+    private long waitNanos;
+    private long acknowledgedNanos = System.nanoTime();
+
+    /** Notes an event that is being sent. */
+    synchronized void onSent(long cursor, int partitionId, long sequence) {
+        assert cursor == nextCursor : "cursor " + cursor + " in place of " + nextCursor;
+        Partition partition = Objects.requireNonNull(reading.get(partitionId));
+        if (unacknowledged.isEmpty()) {
+            beginWait();
+        }
+        unacknowledged.addLong(((long) partitionId << SEQUENCE_BITS) | sequence);
+        partition.open++;
+        partition.next = sequence + 1;
+        nextCursor = cursor + 1;
+    }
+
+    /** Notes how far the partitions have been read, events that were left out included. */
+    synchronized void onRead(Positions positions) {
+        positions.forEachPartition((partitionId, next) -> {
+            Partition partition = Objects.requireNonNull(reading.get(partitionId));
+            partition.next = Math.max(partition.next, next);
+            if (partition.open == 0 && next > partition.acknowledged) {
+                moved += next - partition.acknowledged;
+                partition.acknowledged = next;
+            }
+        });
+    }
+
+    /** Notes that the client has processed everything up to this cursor. */
+    synchronized void acknowledge(long cursor) {
+        acknowledgedNanos = System.nanoTime();
+        if (acknowledgedEnd() <= cursor) {
+            beginWait();
+        }
+        while (!unacknowledged.isEmpty() && acknowledgedEnd() <= cursor) {
+            long event = unacknowledged.pollLong();
+            Partition partition =
+                    Objects.requireNonNull(partitions.get((int) (event >>> SEQUENCE_BITS)));
+            long sequence = event & ((1L << SEQUENCE_BITS) - 1);
+            partition.acknowledged = Math.max(partition.acknowledged, sequence + 1);
+            partition.open--;
+            moved += WORTH_STORING;
+        }
+    }
+
+    private long acknowledgedEnd() {
+        return nextCursor - unacknowledged.size();
+    }
+
+    private void beginWait() {
+        waitNanos = System.nanoTime();
+        waitMillis = System.currentTimeMillis();
+    }
+
+    /** Follows an order; returns null if the same is read as before. */
+    synchronized @Nullable Change apply(Order order) {
+        orders++;
+        boolean hasChanged =
+                switch (order) {
+                    case Order.Assign(var assigned, long newGeneration) ->
+                            take(assigned, newGeneration);
+                    case Order.GiveUp(var partitionIds) -> leave(partitionIds);
+                };
+        if (!hasChanged) {
+            return null;
+        }
+        SortedMap<Integer, Long> starts = new TreeMap<>();
+        reading.forEach((partitionId, partition) -> starts.put(partitionId, partition.next));
+        return new Change(starts, acknowledgedEnd());
+    }
+
+    /** Notes the partitions that it has; returns whether it has to read others than before. */
+    private boolean take(SortedMap<Integer, Long> assigned, long newGeneration) {
+        boolean hasChanged = newGeneration != generation;
+        if (hasChanged) {
+            unacknowledged.clear();
+            partitions.clear();
+            reading.clear();
+            leaving.clear();
+            generation = newGeneration;
+        }
+        leaving.keySet().removeIf(partition -> !assigned.containsKey(partition.id));
+        hasChanged |= reading.keySet().removeIf(known -> !assigned.containsKey(known));
+        for (Map.Entry<Integer, Long> entry : assigned.entrySet()) {
+            int partitionId = entry.getKey();
+            Partition partition = partitions.computeIfAbsent(partitionId, Partition::new);
+            if (!reading.containsKey(partitionId) && !leaving.containsKey(partition)) {
+                partition.next = entry.getValue();
+                partition.acknowledged = entry.getValue();
+                reading.put(partitionId, partition);
+                hasChanged = true;
+            }
+        }
+        return hasChanged;
+    }
+
+    /**
+     * Leaves these partitions to others, and takes others back; returns whether that is a change.
+     */
+    private boolean leave(Set<Integer> partitionIds) {
+        boolean hasChanged = false;
+        for (Partition partition : List.copyOf(leaving.keySet())) {
+            if (!partitionIds.contains(partition.id)) { // those who were to have it have gone
+                leaving.remove(partition);
+                reading.put(partition.id, partition);
+                hasChanged = true;
+            }
+        }
+        long deadline = System.nanoTime() + PATIENCE_NANOS;
+        for (int partitionId : partitionIds) {
+            Partition partition = reading.remove(partitionId);
+            if (partition != null) {
+                leaving.put(partition, deadline);
+                hasChanged = true;
+            }
+        }
+        return hasChanged;
+    }
+
+    synchronized Snapshot snapshot() {
+        long now = System.nanoTime();
+        Map<Integer, Long> positions = new HashMap<>();
+        Map<Integer, Long> givenUp = new HashMap<>();
+        reading.forEach((id, partition) -> positions.put(id, partition.acknowledged));
+        leaving.forEach((partition, deadline) -> {
+            positions.put(partition.id, partition.acknowledged);
+            if (partition.open == 0 || now - deadline >= 0) {
+                givenUp.put(partition.id, partition.acknowledged);
+            }
+        });
+        Waiting waiting =
+                unacknowledged.isEmpty()
+                        ? null
+                        : new Waiting(waitMillis, waitNanos, acknowledgedNanos);
+        return new Snapshot(
+                generation,
+                orders,
+                Set.copyOf(reading.keySet()),
+                positions,
+                givenUp,
+                moved,
+                waiting);
+    }
+}
