@@ -83,7 +83,7 @@ public record ClusterOptions(
     }
 
     /** Number of copies of each partition in a cluster of so many nodes. */
-    int copiesOn(int nodes) {
+    public int copiesOn(int nodes) {
         return Math.min(nodes, replicationFactor == 0 ? USUAL_COPIES : replicationFactor);
     }
 }

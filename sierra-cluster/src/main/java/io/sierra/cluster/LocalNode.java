@@ -11,6 +11,8 @@ import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.cluster.transport.JGroupsTransport;
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.cluster.writers.Writers;
+import io.sierra.cluster.writers.Writers.Surroundings;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -68,8 +70,8 @@ public final class LocalNode implements Node {
         this.buckets = store.buckets();
         this.recoveryMillis = recoveryMillis;
         Surroundings around = surroundings(device);
-        this.reader = around == null ? store.reader() : around.remote.reader();
-        this.known = around == null ? null : around.remote.known();
+        this.reader = around == null ? store.reader() : around.remote().reader();
+        this.known = around == null ? null : around.remote().known();
         this.subscriptions =
                 new Subscriptions(
                         store.partitioning(),
@@ -78,32 +80,11 @@ public final class LocalNode implements Node {
                         this::connectivity,
                         options.subscriptionThreads());
         store.onDamage(new Damage());
-        this.writers =
-                around == null
-                        ? new LoneWriters(options, store, subscriptions::onBatch)
-                        : new ClusterWriters(
-                                around.options,
-                                around.identity,
-                                store,
-                                device,
-                                options.store().segmentSizeBytes(),
-                                options.writerThreads(),
-                                around.transport,
-                                around.table,
-                                around.remote,
-                                subscriptions::onBatch);
+        this.writers = Writers.start(options, store, device, around, subscriptions::onBatch);
         for (Bucket bucket : buckets) {
             bucket.onChange(() -> subscriptions.onLoaded(bucket.bucketId()));
         }
     }
-
-    /** Parts of a cluster's node around its store. */
-    private record Surroundings(
-            ClusterOptions options,
-            Identity identity,
-            PeerTransport transport,
-            PartitionTable table,
-            RemotePartitions remote) {}
 
     private @Nullable Surroundings surroundings(Device device) throws IOException {
         ClusterOptions cluster = options.cluster();

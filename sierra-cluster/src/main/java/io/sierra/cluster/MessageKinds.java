@@ -12,27 +12,27 @@ public final class MessageKinds {
     public static final byte APPEND_ANSWERS = 2;
 
     /** A question for the latest end of a partition; partition and number follow. */
-    static final byte FIND_END = 50;
+    public static final byte FIND_END = 50;
 
     /** The answer: the number follows, and the end or {@code Replicas.NO_END}. */
-    static final byte END = 51;
+    public static final byte END = 51;
 
     /** A request to pause for a snapshot; the sender's number of the pause follows. */
-    static final byte PAUSE = 52;
+    public static final byte PAUSE = 52;
 
     /** The answer; the number follows, and the partitions with their ends. */
-    static final byte PAUSED = 53;
+    public static final byte PAUSED = 53;
 
     /** The end of a pause; the number follows in this one and the next two. */
-    static final byte GO_ON = 54;
+    public static final byte GO_ON = 54;
 
     /** Confirmation that the node still led after its pause. */
-    static final byte SURE = 55;
+    public static final byte SURE = 55;
 
     /** A refusal: the node pauses for another one, or has just done so. */
-    static final byte REFUSED = 56;
+    public static final byte REFUSED = 56;
 
-    static final byte HEARTBEAT = 57;
+    public static final byte HEARTBEAT = 57;
 
     /** Metadata of partitions, for nodes without a copy. */
     public static final byte METADATA = 60;

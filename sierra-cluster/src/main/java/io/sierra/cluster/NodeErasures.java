@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeErasures(int node, @Nullable EraseStatus status, String problem) {
     /** A node that cannot tell, for this reason. */
-    static NodeErasures unknown(int node, IOException reason) {
+    public static NodeErasures unknown(int node, IOException reason) {
         return new NodeErasures(node, /* status= */ null, String.valueOf(reason.getMessage()));
     }
 }

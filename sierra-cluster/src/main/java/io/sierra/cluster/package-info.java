@@ -1,7 +1,7 @@
 /**
  * A node as its front end sees it: {@link Node}. {@link LocalNode} is the only kind: it opens the
  * store, runs the threads that read for subscriptions and scrub, and leaves appends to {@link
- * LoneWriters} or, if there are other nodes, to {@link ClusterWriters}.
+ * io.sierra.cluster.writers.Writers}.
  */
 @NullMarked
 package io.sierra.cluster;

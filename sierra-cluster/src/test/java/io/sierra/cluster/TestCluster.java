@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Some nodes in this process, each with its own directory, that talk over loopback. */
-final class TestCluster implements AutoCloseable {
+public final class TestCluster implements AutoCloseable {
     private static final int LIMIT_SECONDS = 30;
 
     private final Path directory;
@@ -51,7 +51,7 @@ final class TestCluster implements AutoCloseable {
         this(directory, count, count);
     }
 
-    TestCluster(Path directory, int count, int copies) {
+    public TestCluster(Path directory, int count, int copies) {
         this.directory = directory;
         this.copies = copies;
         this.nodeCount = count;
@@ -91,13 +91,13 @@ final class TestCluster implements AutoCloseable {
         return node;
     }
 
-    void startAll() throws IOException {
+    public void startAll() throws IOException {
         for (int i = 0; i < nodes.length; i++) {
             start(i);
         }
     }
 
-    synchronized LocalNode node(int index) {
+    public synchronized LocalNode node(int index) {
         LocalNode node = nodes[index];
         if (node == null) {
             throw new IllegalStateException("node " + index + " is down");
@@ -145,7 +145,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Waits for a condition, and fails if it is not met in time. */
-    static void await(String what, BooleanSupplier condition) throws InterruptedException {
+    public static void await(String what, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - end > 0) {
@@ -176,7 +176,7 @@ final class TestCluster implements AutoCloseable {
             };
 
     /** Appends and waits for the answer. */
-    static AppendResult append(
+    public static AppendResult append(
             LocalNode node, String stream, ExpectedVersion expected, @Nullable EventId id)
             throws Exception {
         StreamId streamId = StreamId.of(stream);
@@ -187,7 +187,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Appends and waits for the answer. */
-    static AppendResult append(LocalNode node, PartitionKey key, NewEvent event) throws Exception {
+    public static AppendResult append(LocalNode node, PartitionKey key, NewEvent event)
+            throws Exception {
         Request request = new Request(new Command.Append(key, event));
         Failure refusal = node.offer(request);
         return refusal == null

@@ -2,10 +2,10 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.ClientSide;
 import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.writers.ClientSide;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.io.MemoryDevice;

@@ -3,7 +3,6 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.SimulationWorld.MICRO;
 import static io.sierra.cluster.replica.SimulationWorld.MILLI;
 
-import io.sierra.cluster.ClientSide;
 import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
@@ -11,6 +10,7 @@ import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.writers.ClientSide;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.SimulatedDisk;

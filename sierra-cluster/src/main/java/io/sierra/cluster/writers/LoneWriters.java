@@ -1,5 +1,10 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.ConsistentSnapshot;
+import io.sierra.cluster.LatestEnd;
+import io.sierra.cluster.NodeErasures;
+import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;

@@ -1,5 +1,6 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
+import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.routing.Sender;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;

@@ -1,7 +1,9 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.Node;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,8 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.MessageKinds;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,10 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.LocalNode;
+import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.TestCluster;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.nio.file.Path;

@@ -1,5 +1,7 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
+import io.sierra.cluster.LatestEnd;
+import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;

@@ -1,4 +1,4 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import io.sierra.cluster.routing.Visibility;
 import io.sierra.protocol.id.Partitioning;

@@ -1,5 +1,6 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
+import io.sierra.cluster.Node;
 import io.sierra.cluster.remote.RemotePartitions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

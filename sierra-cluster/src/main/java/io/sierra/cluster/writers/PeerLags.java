@@ -1,4 +1,4 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLongArray;

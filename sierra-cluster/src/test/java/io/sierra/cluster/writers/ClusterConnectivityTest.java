@@ -1,4 +1,4 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,10 +23,13 @@ final class ClusterConnectivityTest {
     private final Heartbeats signs = new Heartbeats(NODES, (_, _) -> true, _ -> {});
     private final ClusterConnectivity connectivity =
             new ClusterConnectivity(
-                    OWN, new KnownPartitions(member(OWN), table, 2), signs, Duration.ofSeconds(10));
+                    OWN,
+                    new KnownPartitions(member(OWN), table, 2),
+                    signs,
+                    () -> Set.of(0, 1, 2, 3, 4),
+                    Duration.ofSeconds(10));
 
     ClusterConnectivityTest() {
-        connectivity.setNodes(Set.of(0, 1, 2, 3, 4));
         hear(1, 2, 3, 4);
     }
 

@@ -1,7 +1,9 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.TestCluster;
 import io.sierra.cluster.replica.WriterPause;
 import java.io.IOException;
 import java.nio.ByteBuffer;

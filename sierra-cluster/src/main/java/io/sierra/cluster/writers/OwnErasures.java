@@ -1,4 +1,4 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;

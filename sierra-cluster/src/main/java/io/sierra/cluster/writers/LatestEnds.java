@@ -1,5 +1,7 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
+import io.sierra.cluster.LatestEnd;
+import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.Replicas;

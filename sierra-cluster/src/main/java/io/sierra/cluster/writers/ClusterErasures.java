@@ -1,5 +1,7 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
+import io.sierra.cluster.Node;
+import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.remote.FormerReplicas;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.protocol.id.StreamId;

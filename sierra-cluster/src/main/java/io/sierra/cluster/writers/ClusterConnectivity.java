@@ -1,4 +1,4 @@
-package io.sierra.cluster;
+package io.sierra.cluster.writers;
 
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.KnownPartitions;
@@ -7,26 +7,29 @@ import io.sierra.cluster.subscription.Connectivity;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /** Tells whether this node hears a majority of the nodes, and the leaders of partitions. */
 final class ClusterConnectivity implements Connectivity {
     private final int ownNode;
     private final KnownPartitions known;
-    private final Heartbeats signs;
+    private final Heartbeats heartbeats;
     private final Duration patience;
 
     /** Nodes that have partitions. */
-    private volatile Set<Integer> nodes = Set.of();
+    private final Supplier<Set<Integer>> nodes;
 
-    ClusterConnectivity(int ownNode, KnownPartitions known, Heartbeats signs, Duration patience) {
+    ClusterConnectivity(
+            int ownNode,
+            KnownPartitions known,
+            Heartbeats heartbeats,
+            Supplier<Set<Integer>> nodes,
+            Duration patience) {
         this.ownNode = ownNode;
         this.known = known;
-        this.signs = signs;
+        this.heartbeats = heartbeats;
+        this.nodes = nodes;
         this.patience = patience;
-    }
-
-    void setNodes(Set<Integer> newNodes) {
-        nodes = newNodes;
     }
 
     @Override
@@ -41,12 +44,12 @@ final class ClusterConnectivity implements Connectivity {
 
     @Override
     public boolean hearsMajority() {
-        Set<Integer> all = nodes;
+        Set<Integer> all = nodes.get();
         return 2 * all.stream().filter(this::hears).count() > all.size();
     }
 
     private boolean hears(int node) {
-        return node == ownNode || (node != PartitionTable.NOBODY && signs.isHeard(node));
+        return node == ownNode || (node != PartitionTable.NOBODY && heartbeats.isHeard(node));
     }
 
     /**
@@ -55,7 +58,7 @@ final class ClusterConnectivity implements Connectivity {
      */
     private boolean mayHaveLeader(int partitionId) {
         List<Member> voters = known.viewOf(partitionId).voters();
-        long ended = voters.stream().filter(voter -> signs.hasEnded(voter.node())).count();
+        long ended = voters.stream().filter(voter -> heartbeats.hasEnded(voter.node())).count();
         return voters.isEmpty() || 2 * (voters.size() - ended) > voters.size();
     }
 

@@ -1,0 +1,484 @@
+package io.sierra.cluster.writers;
+
+import io.sierra.cluster.ClusterOptions;
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.ConsistentSnapshot;
+import io.sierra.cluster.LatestEnd;
+import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.NodeErasures;
+import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.membership.Hello;
+import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.Terms;
+import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.remote.RemotePartitions;
+import io.sierra.cluster.replica.PartitionTable;
+import io.sierra.cluster.replica.PartitionView;
+import io.sierra.cluster.replica.ReplicaAgent;
+import io.sierra.cluster.replica.ReplicaContext;
+import io.sierra.cluster.replica.ReplicaLimits;
+import io.sierra.cluster.replica.Replicas;
+import io.sierra.cluster.routing.AppendGate;
+import io.sierra.cluster.routing.AppendRouter;
+import io.sierra.cluster.subscription.Connectivity;
+import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writers of a node in a cluster: wires the parts, and passes calls of the node and messages of
+ * other nodes to the part that they are for. Keeps no state that changes: {@link ClusterUpkeep}
+ * owns the membership. Any thread.
+ */
+final class ClusterWriters implements Writers, PeerTransport.Listener {
+    /** Maximum number of long logs that this node, as their leader, copies at a time. */
+    private static final int PARTITIONS_MOVED_AT_ONCE = 2;
+
+    private final ClusterOptions options;
+    private final EventStore store;
+    private final Partitioning partitioning;
+    private final PeerTransport transport;
+    private final long segmentSizeBytes;
+    private final RemotePartitions remote;
+    private final KnownPartitions known;
+    private final IntConsumer onBatch;
+    private final VisibilityWaiter visibility;
+    private final Replicas replicas;
+    private final AppendRouter router;
+    private final LatestEnds latestEnds;
+    private final SnapshotCoordinator snapshots;
+    private final ClusterErasures erasures;
+    private final ReadBarrier barrier;
+    private final Heartbeats heartbeats;
+    private final ClusterConnectivity connectivity;
+    private final PeerLags lags = new PeerLags(Terms.MAX_NODES);
+    private final PeerClocks clocks =
+            new PeerClocks(
+                    Terms.MAX_NODES,
+                    InstantSource.system(),
+                    System::nanoTime,
+                    ThreadLocalRandom.current().nextLong());
+    private final ClusterUpkeep upkeep;
+    private final OwnerThreads threads;
+
+    /** See {@link Writers#start}. */
+    ClusterWriters(
+            NodeOptions node,
+            EventStore store,
+            Device device,
+            Surroundings around,
+            IntConsumer onBatch)
+            throws IOException {
+        this.options = around.options();
+        this.store = store;
+        this.partitioning = store.partitioning();
+        this.transport = around.transport();
+        this.segmentSizeBytes = node.store().segmentSizeBytes();
+        this.remote = around.remote();
+        this.known = remote.known();
+        this.onBatch = onBatch;
+        this.visibility =
+                new VisibilityWaiter(
+                        partitioning,
+                        remote.reader(),
+                        this::onToldEnd,
+                        options.patience(),
+                        System::nanoTime);
+        this.replicas =
+                new Replicas(
+                        partitioning,
+                        store.buckets(),
+                        node.writerThreads(),
+                        replicaContext(around, node.writerThreads()));
+        this.router =
+                new AppendRouter(
+                        partitioning,
+                        options.nodeIndex(),
+                        known::leaderOf,
+                        replicas::offer,
+                        this::refusalOf,
+                        transport::send,
+                        visibility,
+                        options.patience(),
+                        System::nanoTime,
+                        InstantSource.system(),
+                        ThreadLocalRandom::current);
+        this.latestEnds =
+                new LatestEnds(
+                        options.nodeIndex(),
+                        known,
+                        replicas,
+                        transport::send,
+                        visibility,
+                        options.patience(),
+                        System::nanoTime,
+                        ThreadLocalRandom.current().nextLong());
+        this.snapshots =
+                new SnapshotCoordinator(
+                        options.nodeIndex(),
+                        partitioning.partitionCount(),
+                        replicas::pause,
+                        transport::send,
+                        this::nodesThatAreUp,
+                        latestEnds::find);
+        this.erasures = new ClusterErasures(store, remote, latestEnds::find, this::stallOf);
+        this.barrier = new ReadBarrier(remote, visibility);
+        this.heartbeats =
+                new Heartbeats(Terms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);
+        this.connectivity =
+                new ClusterConnectivity(
+                        options.nodeIndex(), known, heartbeats, this::voters, options.patience());
+        this.upkeep =
+                new ClusterUpkeep(
+                        options,
+                        around.identity(),
+                        store,
+                        device,
+                        new Hello.Layout(partitioning.partitionCount(), segmentSizeBytes),
+                        new ClusterUpkeep.Parts(
+                                transport,
+                                around.table(),
+                                remote,
+                                replicas,
+                                router,
+                                visibility,
+                                latestEnds,
+                                erasures,
+                                heartbeats,
+                                lags,
+                                clocks));
+        around.table().onLeaderChanged(this::onLeaderChanged);
+        this.threads = new OwnerThreads("sierra-bucket", replicas.agents());
+        remote.listen(new FromElsewhere());
+        upkeep.resumeFounding();
+        store.onNewFeature((feature, _) -> upkeep.adoptFeature(feature));
+        transport.start(this);
+        upkeep.startTicks();
+    }
+
+    private ReplicaContext replicaContext(Surroundings around, int writerThreads) {
+        Identity identity = around.identity();
+        return new ReplicaContext(
+                new Member(identity.nodeIndex(), identity.incarnation()),
+                transport::send,
+                around.table(),
+                this::onConfirmed,
+                this::onLostData,
+                InstantSource.system(),
+                () -> ThreadLocalRandom.current().nextLong(),
+                ReplicaLimits.of(partitioning.partitionCount(), writerThreads, segmentSizeBytes),
+                new CopyLimits(PARTITIONS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
+                Times.DEFAULT);
+    }
+
+    private boolean sendHeartbeat(int node, byte[] heartbeat) {
+        return transport.send(
+                node, clocks.withTimes(node, lags.withLag(options.nodeIndex(), heartbeat)));
+    }
+
+    private Set<Integer> voters() {
+        return upkeep.nodes().voters();
+    }
+
+    private List<Integer> nodesThatAreUp() {
+        return upkeep.nodes().thatAreUp();
+    }
+
+    private void onLostData(long incarnation) {
+        upkeep.onLostData(incarnation);
+    }
+
+    /** See {@link AppendGate}. */
+    private @Nullable Failure refusalOf(AppendRequest request, int partitionId, int leader) {
+        if (!request.checks().isEmpty()) {
+            String refusal = remote.releases().refusalOf(Capability.CHECKS, leader);
+            if (refusal != null) {
+                return new Failure.InvalidArgument(refusal);
+            }
+        }
+        String feature = Features.neededBy(partitionId, request.partitionKey(), request.events());
+        return feature == null ? null : upkeep.refusalOf(feature, partitionId);
+    }
+
+    // ---- Readable events
+
+    /** Handles newly confirmed entries of a bucket, on the bucket's thread. */
+    private void onConfirmed(int bucketId) {
+        onVisible(bucketId);
+        upkeep.onConfirmed();
+    }
+
+    private void onLeaderChanged(int partitionId) {
+        upkeep.onLeaderChanged();
+        router.onLeaderChanged(partitionId);
+    }
+
+    private void onVisible(int bucketId) {
+        visibility.onBatch(bucketId);
+        onBatch.accept(bucketId);
+    }
+
+    /**
+     * Waits for this node's own copy, which is complete in a moment, unless the disk is full or
+     * hangs. Readers ask other nodes then.
+     */
+    private void onToldEnd(int partitionId, long end, boolean isLate) {
+        if (isLate || !known.isHere(partitionId) || stallOf(partitionId) != null) {
+            remote.onEnd(partitionId, end);
+        }
+    }
+
+    private @Nullable String stallOf(int partitionId) {
+        return replicas.stallOf(partitioning.bucketOf(partitionId), options.patience());
+    }
+
+    private final class FromElsewhere implements RemotePartitions.Listener {
+        @Override
+        public void onEnd(int partitionId) {
+            onVisible(partitioning.bucketOf(partitionId));
+        }
+
+        @Override
+        public void onLeaderChanged(int partitionId) {
+            ClusterWriters.this.onLeaderChanged(partitionId);
+        }
+
+        @Override
+        public void onLeftOut(int partitionId, long configurationIndex) {
+            replicas.onLeftOut(partitionId, configurationIndex);
+        }
+    }
+
+    // ---- Messages of other nodes, on threads of the transport
+
+    @Override
+    public void onHello(int node, long incarnation, byte[] hello) {
+        upkeep.onHello(node, incarnation, hello);
+    }
+
+    @Override
+    public void onMessage(int node, long incarnation, byte[] message) {
+        if (message.length == 0 || !upkeep.isAdmitted(node, incarnation)) {
+            return;
+        }
+        heartbeats.onMessage(node, System.nanoTime());
+        switch (message[0]) {
+            case MessageKinds.HEARTBEAT -> {
+                clocks.onHeartbeat(node, message);
+                lags.onHeartbeat(node, message);
+            }
+            case MessageKinds.FIND_END, MessageKinds.END ->
+                    latestEnds.onMessage(node, ByteBuffer.wrap(message));
+            case MessageKinds.PAUSE,
+                    MessageKinds.PAUSED,
+                    MessageKinds.GO_ON,
+                    MessageKinds.SURE,
+                    MessageKinds.REFUSED ->
+                    snapshots.onMessage(node, ByteBuffer.wrap(message));
+            case MessageKinds.METADATA, MessageKinds.READ, MessageKinds.READ_ANSWER ->
+                    remote.onMessage(node, message);
+            case MessageKinds.APPEND, MessageKinds.APPEND_ANSWERS ->
+                    router.onMessage(node, message);
+            default -> replicas.onMessages(node, ByteBuffer.wrap(message));
+        }
+    }
+
+    @Override
+    public void onSuspected(int node) {
+        heartbeats.onGone(node);
+        replicas.onNodeGone(node); // no harm in an error: a search for a leader asks first
+    }
+
+    @Override
+    public void onGone(int node, long incarnation) {
+        upkeep.onGone(node, incarnation);
+    }
+
+    // ---- Calls of the node
+
+    @Override
+    public @Nullable Failure offer(AppendRequest request) {
+        KnownNodes heard = upkeep.nodes();
+        if (!request.checks().isEmpty() && heard.protocol() < Protocol.WITH_CHECKS) {
+            // Whichever node leads: the answer does not depend on the partition.
+            for (ClusterStatus.Member node : heard.members()) {
+                if (node.takesPart() && !node.release().has(Capability.CHECKS)) {
+                    return new Failure.InvalidArgument(
+                            node.release().refusalOf(Capability.CHECKS, node.index()));
+                }
+            }
+        }
+        return router.offer(request);
+    }
+
+    @Override
+    public KeyRule keyRule() {
+        return upkeep.isBlank() ? KeyRule.UNKNOWN : store.keyRule();
+    }
+
+    @Override
+    public List<NodeErasures> erasures(@Nullable StreamId streamId) {
+        return erasures.on(
+                upkeep.nodes().members().stream().map(ClusterStatus.Member::index).toList(),
+                streamId);
+    }
+
+    @Override
+    public void findLatestEnd(int partitionId, LatestEnd receiver) {
+        latestEnds.find(partitionId, receiver);
+    }
+
+    @Override
+    public void showEverywhere(int partitionId, long end) {
+        barrier.showOn(
+                nodesThatAreUp().stream().filter(node -> node != options.nodeIndex()).toList(),
+                partitionId,
+                end);
+    }
+
+    @Override
+    public void onShow(IntConsumer follower) {
+        barrier.onShow(follower);
+    }
+
+    @Override
+    public int queued(int bucketId) {
+        return replicas.queued(bucketId);
+    }
+
+    @Override
+    public void resize(int nodeCount) throws IOException {
+        upkeep.resize(nodeCount);
+    }
+
+    @Override
+    public ConsistentSnapshot cut() throws IOException {
+        KnownNodes nodes = upkeep.nodes();
+        UUID cluster = nodes.clusterId();
+        if (cluster == null) {
+            throw new IOException("the cluster has not begun");
+        }
+        SnapshotCoordinator.Ends found =
+                nodes.protocol() < Protocol.WITH_CUTS ? snapshots.findOneByOne() : snapshots.find();
+        return new ConsistentSnapshot(
+                MetaFile.storeIdOfCluster(cluster),
+                segmentSizeBytes,
+                store.features(),
+                found.ends(),
+                found.areOfOneInstant());
+    }
+
+    @Override
+    public Connectivity connectivity() {
+        return connectivity;
+    }
+
+    @Override
+    public ClusterStatus clusterStatus() {
+        KnownNodes heard = upkeep.nodes();
+        List<ClusterStatus.Partition> partitions = new ArrayList<>();
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            PartitionView view = known.viewOf(id);
+            Placement placement = heard.placement();
+            List<Integer> wantedNodes = placement == null ? List.of() : placement.replicasOf(id);
+            boolean isForHere = wantedNodes.contains(options.nodeIndex());
+            partitions.add(
+                    new ClusterStatus.Partition(
+                            id,
+                            known.leaderOf(id),
+                            view.term(),
+                            view.confirmedIndex(),
+                            isForHere || known.isHere(id) ? view.lastIndex() : -1,
+                            view.voters().stream().map(Member::node).toList(),
+                            wantedNodes,
+                            view.leaderChanges()));
+        }
+        return new ClusterStatus(
+                options.nodeIndex(),
+                heard.nodeCount(),
+                heard.replicationFactor(),
+                heard.missing(),
+                heard.members(),
+                partitions,
+                upkeep.conflicts());
+    }
+
+    @Override
+    public int leaderElsewhere(int partitionId) {
+        int leader = known.leaderOf(partitionId);
+        return leader == options.nodeIndex() ? PartitionTable.NOBODY : leader;
+    }
+
+    /** Names no stall while all nodes are full: nothing new is confirmed, and no copy lags. */
+    @Override
+    public String stall() {
+        if (!upkeep.nodes().isRoomAnywhere()) {
+            return "";
+        }
+        return IntStream.range(0, partitioning.bucketCount())
+                .mapToObj(id -> {
+                    String stall = replicas.stallOf(id, options.patience());
+                    return stall == null
+                            ? ""
+                            : "bucket %d gets no new events: %s".formatted(id, stall);
+                })
+                .filter(reason -> !reason.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    @Override
+    public void onOtherLayout(Consumer<Hello.Layout> listener) {
+        upkeep.onOtherLayout(listener);
+    }
+
+    @Override
+    public void letOthersLead() {
+        try {
+            for (CountDownLatch handedOver :
+                    replicas.agents().stream().map(ReplicaAgent::letOthersLead).toList()) {
+                handedOver.await();
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Hands its leaderships over first, so that the others need not miss it. */
+    @Override
+    public void close() {
+        replicas.agents().forEach(agent -> agent.close());
+        threads.join();
+        router.close();
+        latestEnds.close();
+        remote.close();
+        upkeep.close();
+        transport.close();
+    }
+}
