@@ -43,6 +43,7 @@ final class IdempotencyTest {
             return bucket().stage(key, List.of(events), EventStore.ALONE_TERM, 1_000);
         }
 
+        @SuppressWarnings("deprecation") // The released signature has to keep working.
         AppendResult appendJudgingIdsLast(NewEvent event) {
             return bucket().stage(
                             key(0),

@@ -302,15 +302,10 @@ final class Replica implements ReplicaActions {
             judgedTerm = protocol.term();
         }
         long before = store.lastLogIndex(partitionId);
+        Failure refusesNew = protocol.isMajorityFull() ? fullDisk() : null;
         AppendResult result =
                 store.stage(
-                        request.partitionKey(),
-                        request.events(),
-                        request.checks(),
-                        protocol.term(),
-                        nowMillis,
-                        request.reportsIdConflictLast(),
-                        protocol.isMajorityFull() ? fullDisk() : null);
+                        request, new BucketStore.Leader(protocol.term(), nowMillis, refusesNew));
         boolean isAboutLatest = saysWhatIsLatest(result);
         if (result instanceof AppendResult.Refused && !isAboutLatest) {
             boolean isForLater = result instanceof AppendResult.Refused(Failure.NoLeader _);

@@ -4,6 +4,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.bucket.NewTransaction;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * An append on its way to the bucket that owns its partition and back to whoever asked, who extends
  * it with what the answer needs. A mailbox accepts it once.
  */
-public abstract non-sealed class AppendRequest extends MailboxEntry {
+public abstract non-sealed class AppendRequest extends MailboxEntry implements NewTransaction {
     private final PartitionKey partitionKey;
     private final List<NewEvent> events;
     private final List<StreamCheck> checks;
@@ -39,26 +40,22 @@ public abstract non-sealed class AppendRequest extends MailboxEntry {
         this.sink = sink;
     }
 
-    /** Key of all streams, which decides the partition. */
+    @Override
     public final PartitionKey partitionKey() {
         return partitionKey;
     }
 
-    /** Events to append, all or none. */
+    @Override
     public final List<NewEvent> events() {
         return events;
     }
 
-    /** Conditions on streams, in the order in which they are judged. */
+    @Override
     public final List<StreamCheck> checks() {
         return checks;
     }
 
-    /**
-     * Whether a conflict with the id of an event in another stream is reported only if nothing else
-     * prevents the append. Otherwise clients that may not see every stream could probe for ids
-     * without appending anything.
-     */
+    @Override
     public boolean reportsIdConflictLast() {
         return false;
     }

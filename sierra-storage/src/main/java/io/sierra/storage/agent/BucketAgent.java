@@ -253,13 +253,9 @@ public final class BucketAgent implements Runnable {
         try {
             request.staged =
                     store.stage(
-                            request.partitionKey(),
-                            request.events(),
-                            request.checks(),
-                            EventStore.ALONE_TERM,
-                            nowMillis,
-                            request.reportsIdConflictLast(),
-                            /* full= */ null);
+                            request,
+                            new BucketStore.Leader(
+                                    EventStore.ALONE_TERM, nowMillis, /* refusesNew= */ null));
         } catch (RuntimeException | Error e) {
             fail(store, e);
         }
