@@ -115,7 +115,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         this.reads = new ReadDispatcher(options, frontEnd.readers(), order, channel);
         this.inFlight = new InFlight(options);
         this.unsent = new UnsentOutput(channel, options, this::account);
-        this.slowCommands = new SlowCommands(frontEnd.slowLog(), this);
+        this.slowCommands =
+                new SlowCommands(
+                        frontEnd.slowLog(), session, () -> textOf(channel.remoteAddress()));
         this.handler = frontEnd.commands().handlerOf(this, frontEnd);
     }
 
@@ -307,7 +309,11 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Takes a reply that is still to come. */
     public void add(EncodedReply reply) {
-        replies.add(reply);
+        if (reply.mayBeOvertaken()) {
+            replies.addOvertakable(reply);
+        } else {
+            replies.add(reply);
+        }
     }
 
     /** Whether the client has said that it sends no more. */

@@ -7,7 +7,7 @@ import io.sierra.server.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
 /** A reply that another thread encodes, and its place among the replies. */
-public abstract non-sealed class EncodedReply implements PendingReply, Completion {
+public abstract class EncodedReply implements PendingReply, Completion {
     private final ClientConnection connection;
     private final KnownCommand command;
     private final RespVersion version;

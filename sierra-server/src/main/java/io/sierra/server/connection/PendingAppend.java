@@ -14,7 +14,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** An append that its bucket has not answered yet, and its place among the replies. */
-public non-sealed class PendingAppend extends AppendRequest implements PendingReply, Completion {
+public class PendingAppend extends AppendRequest implements PendingReply, Completion {
     /** Approximate memory of an event besides its name and data, until it is answered. */
     private static final int EVENT_BYTES = 400;
 

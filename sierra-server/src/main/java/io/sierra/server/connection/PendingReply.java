@@ -1,7 +1,7 @@
 package io.sierra.server.connection;
 
 /** A reply that waits for those before it, or for its own result. */
-public sealed interface PendingReply permits EncodedReply, PendingAppend, PushBlock, ReplyBlock {
+public interface PendingReply {
     /** Whether it could be written now. */
     boolean isDone();
 

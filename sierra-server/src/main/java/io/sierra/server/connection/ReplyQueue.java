@@ -28,6 +28,10 @@ public final class ReplyQueue {
     private final PushFlow pushFlow;
     private final PiecewiseOutput longOutput;
     private ArrayDeque<PendingReply> waiting = new ArrayDeque<>();
+
+    /** The reply in line that pushes need not wait for; null if there is none. */
+    private @Nullable PendingReply overtakable;
+
     private @Nullable ByteBuf output;
     private @Nullable RespWriter writer;
     private @Nullable ByteBuf writerTarget;
@@ -86,6 +90,12 @@ public final class ReplyQueue {
         waiting.add(reply);
     }
 
+    /** The same for one that may wait for long: pushes overtake it while it is the last. */
+    void addOvertakable(PendingReply reply) {
+        add(reply);
+        overtakable = reply;
+    }
+
     /** Writer for a reply that is ready and comes after all so far. */
     RespWriter immediate(RespVersion version) {
         return writerFor(immediateTarget(), version);
@@ -101,6 +111,9 @@ public final class ReplyQueue {
         PendingReply first = waiting.peek();
         while (first != null && first.isDone() && !longOutput.isBusy()) {
             waiting.remove();
+            if (first == overtakable) {
+                overtakable = null;
+            }
             if (waiting.isEmpty()) {
                 endGrowth();
             }
@@ -191,7 +204,7 @@ public final class ReplyQueue {
     }
 
     private boolean mayOvertakeLast() {
-        return waiting.peekLast() instanceof EncodedReply last && last.mayBeOvertaken();
+        return overtakable != null && waiting.peekLast() == overtakable;
     }
 
     /** Writes pushes whose turn it is. */
@@ -230,6 +243,7 @@ public final class ReplyQueue {
         longOutput.discard();
         waiting.forEach(PendingReply::discard);
         waiting.clear();
+        overtakable = null;
         growing = null;
         blockedBytes = 0;
         ByteBuf unsent = output;

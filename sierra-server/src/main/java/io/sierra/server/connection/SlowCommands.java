@@ -3,6 +3,7 @@ package io.sierra.server.connection;
 import io.sierra.server.info.SlowLog;
 import io.sierra.server.resp.Arguments;
 import io.sierra.storage.concurrent.OwnedBy;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Puts the slow commands of one connection into the log. */
@@ -11,12 +12,14 @@ final class SlowCommands {
     private static final Arguments PING = Arguments.of("PING");
 
     private final SlowLog log;
-    private final ClientConnection connection;
+    private final Session session;
+    private final Supplier<String> address;
     private @Nullable Arguments current;
 
-    SlowCommands(SlowLog log, ClientConnection connection) {
+    SlowCommands(SlowLog log, Session session, Supplier<String> address) {
         this.log = log;
-        this.connection = connection;
+        this.session = session;
+        this.address = address;
     }
 
     /** Begins a command. */
@@ -58,7 +61,6 @@ final class SlowCommands {
     }
 
     private void add(long nanos, Arguments request) {
-        String address = ClientConnection.textOf(connection.remoteAddress());
-        log.add(nanos, request, address, connection.session().name());
+        log.add(nanos, request, address.get(), session.name());
     }
 }

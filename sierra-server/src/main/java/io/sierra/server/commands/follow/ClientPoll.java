@@ -70,7 +70,14 @@ public final class ClientPoll {
         boolean mayMeetHidden =
                 client.access().limits() != null && command instanceof ReadPartitions;
         PollSearch search = new PollSearch(text, /* isAfterFilter= */ mayMeetHidden);
-        PendingPoll reply = new PendingPoll(client, command, tellsNext);
+        PendingPoll reply =
+                new PendingPoll(
+                        client.connection(),
+                        client.frontEnd(),
+                        Objects.requireNonNull(client.current()),
+                        command,
+                        tellsNext,
+                        this::onDone);
         LongPoll opened =
                 client.node()
                         .subscriptions()
@@ -99,7 +106,7 @@ public final class ClientPoll {
     }
 
     /** Forgets the poll, which has been answered. */
-    void onDone() {
+    private void onDone() {
         ScheduledFuture<?> timer = deadline;
         if (timer != null) {
             timer.cancel(false);

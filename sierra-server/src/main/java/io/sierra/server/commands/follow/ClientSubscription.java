@@ -6,7 +6,6 @@ import io.sierra.cluster.subscription.Positions;
 import io.sierra.cluster.subscription.Progress;
 import io.sierra.cluster.subscription.Subscriber;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.Client;
 import io.sierra.server.commands.push.PushFormat;
 import io.sierra.server.commands.push.RenamedStreams;
 import io.sierra.server.connection.ClientConnection;
@@ -23,6 +22,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSubscription implements Subscriber {
     private static final int FIRST_CAPACITY = 1 << 10;
 
-    private final Client client;
+    private final ClientConnection connection;
+    private final Consumer<ClientSubscription> owner;
     private final PushFlow pushFlow;
     private final PushFormat format;
     private final RespVersion version;
@@ -65,12 +66,19 @@ public final class ClientSubscription implements Subscriber {
     /** Whether it has failed, so that the current piece is the last. */
     private boolean last;
 
-    ClientSubscription(Client client, PushFormat format) {
-        this.client = client;
-        this.pushFlow = client.connection().pushFlow();
+    /**
+     * A subscription in the protocol that the connection speaks now.
+     *
+     * @param owner forgets it when it has ended; called on the connection's event loop
+     */
+    ClientSubscription(
+            ClientConnection connection, PushFormat format, Consumer<ClientSubscription> owner) {
+        this.connection = connection;
+        this.owner = owner;
+        this.pushFlow = connection.pushFlow();
         this.format = format;
-        this.version = client.session().version();
-        this.allocator = client.connection().allocator();
+        this.version = connection.session().version();
+        this.allocator = connection.allocator();
     }
 
     /** Called once, before the subscription starts. */
@@ -82,13 +90,14 @@ public final class ClientSubscription implements Subscriber {
         return feed().id();
     }
 
-    Client client() {
-        return client;
+    /** Has its client forget it, as it has ended. The connection's event loop. */
+    void forget() {
+        owner.accept(this);
     }
 
     /** Connection that gets the events. */
     public ClientConnection connection() {
-        return client.connection();
+        return connection;
     }
 
     Feed feed() {

@@ -85,7 +85,8 @@ public final class ClientSubscriptions {
         requirePossible(client.node().subscriptions().problemWithCount(partitions));
         requireRights(group, command.options());
         ClientSubscription subscription =
-                new ClientSubscription(client, PushFormat.of(command.options()));
+                new ClientSubscription(
+                        client.connection(), PushFormat.of(command.options()), this::forget);
         GroupFeed feed =
                 new GroupFeed(
                         group,
@@ -150,7 +151,8 @@ public final class ClientSubscriptions {
     ClientSubscription open(Subscribe command, EventFilter filter, PushFormat format) {
         Subscribe seen = client.access().seen(command);
         PushFormat named = seen == command ? format : RenamedStreams.of(format, command, seen);
-        ClientSubscription subscription = new ClientSubscription(client, named);
+        ClientSubscription subscription =
+                new ClientSubscription(client.connection(), named, this::forget);
         EventFilter wanted = client.access().seen(filter);
         subscription.bind(client.node().subscriptions().open(seen, wanted, subscription));
         add(subscription);
@@ -185,16 +187,15 @@ public final class ClientSubscriptions {
     void end(ClientSubscription subscription) {
         subscription.cancel();
         everybodys.remove(subscription.id());
-        ClientSubscriptions owner = subscription.client().subscriptions();
-        if (owner == this) {
+        if (subscription.connection() == client.connection()) {
             remove(subscription);
         } else {
-            subscription.connection().eventLoop().execute(() -> owner.remove(subscription));
+            subscription.connection().eventLoop().execute(subscription::forget);
         }
     }
 
     /** Forgets a subscription of this client that has ended. */
-    void forget(ClientSubscription subscription) {
+    private void forget(ClientSubscription subscription) {
         subscription.cancel();
         everybodys.remove(subscription.id());
         remove(subscription);

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.follow;
 
 import io.sierra.server.access.User;
-import io.sierra.server.commands.Client;
+import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
@@ -39,15 +39,15 @@ final class GroupReplies {
     }
 
     /** Finds the groups, which may take a while; returns the answer for the event loop. */
-    static Runnable find(@Nullable User limits, Client client) {
+    static Runnable find(@Nullable User limits, Groups all, ClientConnection connection) {
         try {
             List<Groups.Status> groups =
-                    client.commands().groups().list().stream()
+                    all.list().stream()
                             .filter(one ->
                                     limits == null || limits.sees(Groups.streamOf(one.name())))
                             .toList();
             return () -> {
-                RespWriter out = client.reply();
+                RespWriter out = connection.reply();
                 out.arrayHeader(groups.size());
                 groups.forEach(group -> write(group, out));
             };

@@ -3,14 +3,15 @@ package io.sierra.server.commands.follow;
 import io.sierra.cluster.subscription.PollListener;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.Client;
+import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.CompletionQueue;
 import io.sierra.server.connection.EncodedReply;
+import io.sierra.server.connection.FrontEnd;
+import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.connection.MemoryBudget;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventView;
-import java.util.Objects;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,7 +25,8 @@ final class PendingPoll extends EncodedReply implements PollListener {
     private static final Logger LOG = LoggerFactory.getLogger(PendingPoll.class);
 
     private final Poll command;
-    private final Client client;
+    private final FrontEnd frontEnd;
+    private final Runnable onAnswered;
     private final boolean tellsNext;
 
     /** The events so far; used by the subscriptions alone. */
@@ -34,13 +36,18 @@ final class PendingPoll extends EncodedReply implements PollListener {
      * A poll without events.
      *
      * @param tellsNext whether the reply tells for each name where to go on
+     * @param onAnswered called on the event loop when the result is in
      */
-    PendingPoll(Client client, Poll command, boolean tellsNext) {
-        super(
-                client.connection(),
-                Objects.requireNonNull(client.current()),
-                /* isTimed= */ command.blockMillis() == Poll.NO_WAIT);
-        this.client = client;
+    PendingPoll(
+            ClientConnection connection,
+            FrontEnd frontEnd,
+            KnownCommand knownCommand,
+            Poll command,
+            boolean tellsNext,
+            Runnable onAnswered) {
+        super(connection, knownCommand, /* isTimed= */ command.blockMillis() == Poll.NO_WAIT);
+        this.frontEnd = frontEnd;
+        this.onAnswered = onAnswered;
         this.command = command;
         this.tellsNext = tellsNext;
     }
@@ -59,14 +66,14 @@ final class PendingPoll extends EncodedReply implements PollListener {
     private PollPage page() {
         PollPage current = page;
         if (current == null) {
-            MemoryBudget memory = client.frontEnd().memory();
+            MemoryBudget memory = frontEnd.memory();
             memory.awaitRoom();
             current =
                     new PollPage(
                             command,
                             tellsNext,
                             version(),
-                            client.frontEnd().options().pageBytes(),
+                            frontEnd.options().pageBytes(),
                             memory.longReplyBytes(),
                             connection().allocator());
             page = current;
@@ -117,7 +124,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
 
     @Override
     protected void onDone() {
-        client.poll().onDone();
+        onAnswered.run();
         connection().onEncoded(this);
     }
 

@@ -20,7 +20,7 @@ record PushedPiece(ClientSubscription subscription, PushBlock pushes, int events
             connection().push(pushes, events);
         }
         if (last) {
-            subscription.client().subscriptions().forget(subscription);
+            subscription.forget();
         }
     }
 

@@ -58,7 +58,10 @@ public final class SubscriptionsCommand extends ImmediateCommand {
     protected void answer(Arguments request, Client client) {
         User limits = client.access().limits();
         if (request.count() == 2 && request.is(1, "GROUPS")) {
-            client.async().beginBlocking(() -> GroupReplies.find(limits, client));
+            client.async()
+                    .beginBlocking(() ->
+                            GroupReplies.find(
+                                    limits, client.commands().groups(), client.connection()));
             return;
         }
         boolean isPlain = request.count() == 1;
