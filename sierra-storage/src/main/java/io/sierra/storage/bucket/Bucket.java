@@ -5,6 +5,7 @@ import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
@@ -274,6 +275,9 @@ public final class Bucket implements AutoCloseable {
         }
         try {
             load(recovered);
+        } catch (UnreachableException e) {
+            state = new Failed("it waits for a file: " + e.getMessage());
+            loading.request(); // until the file is back
         } catch (RuntimeException e) {
             LOG.error("bucket {} cannot be opened and is out of service", bucketId, e);
             state = new Failed("it cannot be opened: " + e);
@@ -318,7 +322,11 @@ public final class Bucket implements AutoCloseable {
         if (loading.isClosed()) {
             return; // it was cancelled
         }
-        state = new Failed("its indexes cannot be rebuilt: " + failure.getMessage());
+        String what =
+                failure instanceof UnreachableException
+                        ? "it waits for a file: "
+                        : "its indexes cannot be rebuilt: ";
+        state = new Failed(what + failure.getMessage());
         onChange.run();
     }
 

@@ -5,6 +5,7 @@ import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.index.Part;
 import io.sierra.storage.index.SegmentEvents;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.Bookmark;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.Checkpoint.Position;
@@ -77,6 +78,8 @@ final class SealedSegments implements SegmentEvents {
         String path = files.segment(bucketId, segmentNumber).dataFile();
         try (DeviceFile file = files.device().openForReading(path)) {
             return file.size();
+        } catch (UnreachableException _) {
+            return files.segmentSizeBytes(); // the replay waits for it
         }
     }
 

@@ -52,7 +52,11 @@ public interface Device extends AutoCloseable {
     /** Opens an existing file for reading and writing. */
     DeviceFile open(String path) throws IOException;
 
-    /** Opens an existing file for reading. */
+    /**
+     * Opens an existing file for reading.
+     *
+     * @throws UnreachableException if it is a link whose target is away
+     */
     DeviceFile openForReading(String path) throws IOException;
 
     /**
@@ -65,7 +69,7 @@ public interface Device extends AutoCloseable {
     }
 
     /**
-     * Whether a file or directory has this name.
+     * Whether a file, a directory or a link has this name.
      *
      * @throws IOException if the disk gives no answer: the name may exist
      */

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -152,7 +154,11 @@ public final class FileDevice implements Device {
         try {
             return new ChannelFile(file, blockBytes, options);
         } catch (NoSuchFileException _) {
+            Links.requireTarget(file);
             throw new NoSuchFileException(file.toString(), null, "there is no such file");
+        } catch (FileSystemException e) {
+            Links.requireTarget(file); // a mount whose server is gone gives other errors
+            throw e;
         }
     }
 
@@ -160,9 +166,11 @@ public final class FileDevice implements Device {
     public boolean exists(String path) throws IOException {
         try {
             // Files.exists also says no if the disk fails.
-            Files.readAttributes(resolveDirectory(path), BasicFileAttributes.class);
+            Files.readAttributes(
+                    resolveDirectory(path), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
             return true;
         } catch (NoSuchFileException _) {
+            Links.requireTarget(resolveDirectory(path));
             return false;
         }
     }
@@ -173,6 +181,7 @@ public final class FileDevice implements Device {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(resolveDirectory(path))) {
             entries.forEach(entry -> names.add(String.valueOf(entry.getFileName())));
         } catch (NoSuchFileException _) {
+            Links.requireTarget(resolveDirectory(path));
             return List.of();
         }
         Collections.sort(names);

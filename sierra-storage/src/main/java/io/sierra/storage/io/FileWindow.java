@@ -151,6 +151,8 @@ public final class FileWindow implements AutoCloseable {
         }
         try {
             return file.read(memory.asSlice(0, length).asByteBuffer(), from);
+        } catch (UnreachableException e) {
+            throw e; // no sector is bad
         } catch (IOException _) {
             return readBlocks(from, length);
         }
@@ -173,6 +175,8 @@ public final class FileWindow implements AutoCloseable {
                 if (count < blockBytes) {
                     return at + count;
                 }
+            } catch (UnreachableException e) {
+                throw e;
             } catch (IOException e) {
                 memory.asSlice(at, blockBytes).fill(UNREADABLE);
                 note(from + at, String.valueOf(e.getMessage()));

@@ -1,0 +1,24 @@
+package io.sierra.storage.io;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Tells a link without its target from a missing file, which the system reports alike. */
+final class Links {
+    private Links() {}
+
+    /**
+     * To be called after a file could not be found or read.
+     *
+     * @throws UnreachableException if it is a link that leads nowhere, or is behind one
+     */
+    static void requireTarget(Path file) throws IOException {
+        for (Path path = file; path != null && !Files.exists(path); path = path.getParent()) {
+            if (Files.isSymbolicLink(path)) {
+                throw UnreachableException.ofLink(
+                        path.toString(), Files.readSymbolicLink(path).toString());
+            }
+        }
+    }
+}

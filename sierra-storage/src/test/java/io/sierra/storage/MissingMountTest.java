@@ -1,0 +1,105 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.UnreachableException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A segment is a link into a directory that is not always there. */
+final class MissingMountTest {
+    private static final StoreOptions OPTIONS =
+            StoreOptions.defaults()
+                    .withPartitioning(1, 1)
+                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final int EVENTS = 100;
+
+    @TempDir private Path home;
+    private SteppedBackground background = new SteppedBackground(2);
+
+    private EventStore open() throws IOException {
+        background = new SteppedBackground(2);
+        return EventStore.open(
+                FileDevice.open(home.resolve("store")),
+                OPTIONS,
+                SegmentLengths.DEFAULT,
+                background,
+                InstantSource.system(),
+                /* seed= */ 1);
+    }
+
+    private Path segment() {
+        return home.resolve("store").resolve(StoreOnDisk.dataFile(0));
+    }
+
+    @BeforeEach
+    void linkTheFirstSegment() throws IOException {
+        try (EventStore store = open()) {
+            for (int i = 0; i < EVENTS; i++) {
+                store.append(NewEvents.event("größe", "x".repeat(2_000)));
+                background.settle(100);
+            }
+        }
+        Files.move(segment(), Files.createDirectory(home.resolve("away")).resolve("0.evts"));
+        Files.createSymbolicLink(segment(), home.resolve("mount/0.evts"));
+    }
+
+    private void mount() throws IOException {
+        Files.move(home.resolve("away"), home.resolve("mount"));
+    }
+
+    @Test
+    void start_servesTheRest_andAllOnceItIsBack() throws IOException {
+        try (EventStore store = open()) {
+            assertThat(store.recoveryFindings(0)).isEmpty();
+            assertThat(store.append(NewEvents.event("größe", "more")))
+                    .isInstanceOf(AppendResult.Appended.class);
+            assertThatThrownBy(() -> StoreOnDisk.payloads(store, 0))
+                    .isInstanceOf(UnreachableException.class)
+                    .hasMessageContaining("is it mounted?");
+
+            mount();
+
+            assertThat(StoreOnDisk.payloads(store, 0)).hasSize(EVENTS + 1);
+        }
+    }
+
+    @Test
+    void start_thatHasToMakeAnIndexOfIt_waitsUntilItIsBack() throws IOException {
+        try (Stream<Path> files = Files.list(segment().getParent())) {
+            for (Path index : files.filter(file -> !file.equals(segment())).toList()) {
+                Files.delete(index);
+            }
+        }
+        try (EventStore store = open()) {
+            assertThat(String.valueOf(store.failureOf(0))).contains("is it mounted?");
+
+            mount();
+            background.settle(100);
+
+            assertThat(StoreOnDisk.payloads(store, 0)).hasSize(EVENTS);
+        }
+    }
+
+    @Test
+    void verify_fails_andFindsNoDamage() throws IOException {
+        Heard heard = new Heard();
+        try (StoreFiles files = StoreFiles.open(home.resolve("store"))) {
+            assertThatThrownBy(() -> new StoreCheck(files, heard).verify(1))
+                    .isInstanceOf(UnreachableException.class);
+        }
+        assertThat(heard.findings).isEmpty();
+    }
+}
