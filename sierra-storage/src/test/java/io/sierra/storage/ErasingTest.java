@@ -488,6 +488,33 @@ final class ErasingTest {
     }
 
     @Test
+    void backup_ofPackedSegments_isAsSmallAsTheStore() throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        List<StoredEvent> left;
+        try (EventStore store = open(disk)) {
+            append(store, 0, 100);
+            store.erase(OTHER, 0, Long.MAX_VALUE);
+            carryOut(store);
+            left = read(store, PERSON);
+        }
+
+        Backup.Result first = backUp(disk, target);
+
+        assertThat(first.copiedBytes()).isLessThan(first.manifest().lengthBytes() / 4);
+        assertThat(first.manifest().formatVersion()).as("older releases refuse it").isEqualTo(4);
+        assertThat(backUp(disk, target).copiedFiles()).isZero();
+        MemoryDevice restored = restore(target, first.manifest().id(), /* isAsItWas= */ false);
+        try (DeviceFile file = restored.openForReading(StoreOnDisk.dataFile(0))) {
+            assertThat(file.isPacked()).isTrue();
+        }
+        requireWhole(restored);
+        try (EventStore store = open(restored)) {
+            assertThat(read(store, PERSON)).isEqualTo(left);
+            append(store, 100, 101);
+        }
+    }
+
+    @Test
     void nextBackup_hasNothingErased_andNoRestoreBringsItBack() throws IOException {
         MemoryDevice target = new MemoryDevice();
         List<StoredEvent> others;

@@ -20,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -48,6 +49,10 @@ public final class Backup {
     private final InstantSource clock;
     private final SegmentCopier copier;
     private final Map<String, SegmentCopy> undamaged = new HashMap<>();
+
+    /** Last segment of the cut, by bucket. */
+    private final Map<Integer, CutSegment> lastSegments = new HashMap<>();
+
     private long copiedBytes;
     private int copiedFiles;
 
@@ -89,6 +94,8 @@ public final class Backup {
                     .forEach(copy -> undamaged.put(copy.file(), copy));
         }
         BackupCut cut = BackupCut.of(store);
+        cut.segments()
+                .forEach(segment -> lastSegments.put(segment.file().id().bucketId(), segment));
         requireRoom(cut);
         reportPartitionsOutOfService();
         List<SegmentCopy> copies = new ArrayList<>();
@@ -115,7 +122,7 @@ public final class Backup {
         long needed = 0;
         for (CutSegment segment : cut.segments()) {
             if (target.lengthOf(pathOf(segment)) != segment.end()) {
-                needed += segment.end();
+                needed += packedBytes(segment).orElse(segment.end());
             }
         }
         listener.planned(needed);
@@ -128,8 +135,32 @@ public final class Backup {
         }
     }
 
+    /** Path of the copy that the target has, else of the one that would be made. */
     private String pathOf(CutSegment segment) throws IOException {
-        return pathOf(target, segment.file().id(), segment.identity());
+        String plain = pathOf(target, segment.file().id(), segment.identity());
+        String packed = plain.replace(".evts", BackupTarget.PACKED_SUFFIX);
+        if (segment.file().kind() == Kind.OPEN || target.device().exists(plain)) {
+            return plain;
+        }
+        return target.device().exists(packed) || packedBytes(segment).isPresent() ? packed : plain;
+    }
+
+    /** Length of a segment's file if it is packed and can be copied as it is. */
+    private OptionalLong packedBytes(CutSegment segment) throws IOException {
+        try (DeviceFile source = store.device().openForReading(segment.file().id().dataFile())) {
+            return staysPacked(segment, source)
+                    ? OptionalLong.of(source.stored().size())
+                    : OptionalLong.empty();
+        } catch (NoSuchFileException | FileNotFoundException _) {
+            return OptionalLong.empty();
+        }
+    }
+
+    /** Not the last segment of a bucket in the backup: a restored store appends to that one. */
+    private boolean staysPacked(CutSegment segment, DeviceFile source) throws IOException {
+        return source.isPacked()
+                && BackupTarget.logBytes(source) == segment.end()
+                && !segment.equals(lastSegments.get(segment.file().id().bucketId()));
     }
 
     /** Path in a target of the segment with this identity. */
@@ -202,23 +233,31 @@ public final class Backup {
         Device device = target.device();
         String temporaryPath = path + AtomicFile.TEMPORARY_SUFFIX;
         SegmentCopier.Copied copied;
+        long length;
+        boolean isPacked;
         try (DeviceFile source = store.device().openForReading(segment.file().id().dataFile())) {
-            copied = copier.copy(source, segment.end(), device, temporaryPath);
+            isPacked = staysPacked(segment, source);
+            length = isPacked ? source.stored().size() : segment.end();
+            copied =
+                    copier.copy(isPacked ? source.stored() : source, length, device, temporaryPath);
         }
         Set<String> found = new LinkedHashSet<>(copied.problems());
         found.addAll(damagesOf(segment, temporaryPath));
         segment.damages().forEach(damage -> found.add(damage.problem())); // such as a cut-off end
         List<String> damages = List.copyOf(found);
         damages.forEach(listener::damaged);
+        // An erasure may have packed the segment since its path was chosen.
         String name =
-                damages.isEmpty()
-                        ? path
-                        : path.replace(
+                pathOf(target, segment.file().id(), segment.identity())
+                        .replace(
                                 ".evts",
-                                "-damaged-%s.evts".formatted(copied.sha256().substring(0, 8)));
+                                (damages.isEmpty()
+                                                ? ""
+                                                : "-damaged-" + copied.sha256().substring(0, 8))
+                                        + (isPacked ? BackupTarget.PACKED_SUFFIX : ".evts"));
         device.rename(temporaryPath, name);
         copiedFiles++;
-        copiedBytes += segment.end();
+        copiedBytes += length;
         return noted(segment, name, copied.sha256(), damages);
     }
 

@@ -42,6 +42,9 @@ public record BackupManifest(
     /** The store lists features. */
     private static final int FORMAT_VERSION_WITH_FEATURES = 3;
 
+    /** Some files are packed. */
+    private static final int FORMAT_VERSION_WITH_PACKED = 4;
+
     private static final String FORMAT_VERSION_FIELD = "format_version";
 
     private static final ObjectMapper JSON =
@@ -56,7 +59,7 @@ public record BackupManifest(
      * A segment's log up to where the backup ends.
      *
      * @param file in the target's directory
-     * @param lengthBytes of the file; the log's bytes from offset 0 on
+     * @param lengthBytes of the log from offset 0 on, and of the file unless that is packed
      * @param sha256 of the file, as {@code sha256sum} prints it
      * @param damages parts that did not verify; such a copy is never used again
      */
@@ -98,9 +101,7 @@ public record BackupManifest(
             List<PartitionEnd> partitions) {
         BackupManifest manifest =
                 new BackupManifest(
-                        store.listedFeatures().isEmpty()
-                                ? FORMAT_VERSION
-                                : FORMAT_VERSION_WITH_FEATURES,
+                        formatVersionOf(store, segments),
                         id,
                         store,
                         finishedAt,
@@ -109,6 +110,14 @@ public record BackupManifest(
                         partitions,
                         "");
         return manifest.withChecksum(manifest.computedChecksum());
+    }
+
+    /** The oldest version that can say it, for older programs. */
+    private static int formatVersionOf(MetaFile store, List<SegmentCopy> segments) {
+        if (segments.stream().anyMatch(copy -> copy.file().endsWith(BackupTarget.PACKED_SUFFIX))) {
+            return FORMAT_VERSION_WITH_PACKED;
+        }
+        return store.listedFeatures().isEmpty() ? FORMAT_VERSION : FORMAT_VERSION_WITH_FEATURES;
     }
 
     /**
@@ -139,11 +148,10 @@ public record BackupManifest(
 
     private static void requireKnownVersion(JsonNode fields, String file) throws IOException {
         int version = fields.path(FORMAT_VERSION_FIELD).asInt(FORMAT_VERSION);
-        if (version != FORMAT_VERSION && version != FORMAT_VERSION_WITH_FEATURES) {
+        if (version < FORMAT_VERSION || version > FORMAT_VERSION_WITH_PACKED) {
             throw new IOException(
-                    "%s has format version %d and this program reads %d and %d: use the program that wrote it"
-                            .formatted(
-                                    file, version, FORMAT_VERSION, FORMAT_VERSION_WITH_FEATURES));
+                    "%s has format version %d and this program reads %d to %d: use the program that wrote it"
+                            .formatted(file, version, FORMAT_VERSION, FORMAT_VERSION_WITH_PACKED));
         }
         List<String> features = new ArrayList<>();
         fields.path("store").path("features").forEach(name -> features.add(name.asText()));
@@ -166,7 +174,7 @@ public record BackupManifest(
         return partitions.stream().mapToLong(PartitionEnd::events).sum();
     }
 
-    /** Length of all its files together, those included that it shares with other backups. */
+    /** Length of all its logs together, those included that it shares with other backups. */
     public long lengthBytes() {
         return segments.stream().mapToLong(SegmentCopy::lengthBytes).sum();
     }

@@ -5,6 +5,7 @@ import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.segment.FrameEncoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import java.util.regex.Pattern;
  * store-id                                   the store that all backups here are of
  * manifests/2026-11-21T17-13-01.042Z.json    one for each backup, see {@link BackupManifest}
  * segments/00000/0000000007-4c1f….evts       segments of bucket 0, shared by the backups
+ * segments/00000/0000000003-77d0…-packed.evts    one that is packed, as in the store
  * segments/00000/0000000008-90ab…-damaged-5e….evts    one that did not verify
  * LOCK                                       one process at a time
  * </pre>
@@ -41,6 +43,10 @@ public final class BackupTarget implements AutoCloseable {
     private static final String MANIFESTS = "manifests";
     private static final String MANIFEST_SUFFIX = ".json";
     private static final String SEGMENTS = "segments";
+
+    /** End of the names of packed copies: releases that know none take no such file for theirs. */
+    static final String PACKED_SUFFIX = "-packed.evts";
+
     private static final Pattern ID =
             Pattern.compile("\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}Z");
     private static final DateTimeFormatter ID_FORMAT =
@@ -281,14 +287,19 @@ public final class BackupTarget implements AutoCloseable {
         return directory;
     }
 
-    /** Length of a file, or -1 if there is none. */
+    /** Length of the log in a file, or -1 if there is none. */
     long lengthOf(String path) throws IOException {
         if (!device.exists(path)) {
             return -1;
         }
         try (DeviceFile file = device.openForReading(path)) {
-            return file.size();
+            return logBytes(file);
         }
+    }
+
+    /** A packed file has room for a frame behind its log. */
+    static long logBytes(DeviceFile file) throws IOException {
+        return file.size() - (file.isPacked() ? FrameEncoder.lengthOfEmpty() : 0);
     }
 
     /**
@@ -298,7 +309,7 @@ public final class BackupTarget implements AutoCloseable {
      */
     public DeviceFile open(SegmentCopy copy) throws IOException {
         DeviceFile file = device.openForReading(copy.file());
-        if (file.size() != copy.lengthBytes()) {
+        if (logBytes(file) != copy.lengthBytes()) {
             file.close();
             throw new IOException(
                     "%s should have %d bytes".formatted(describe(copy), copy.lengthBytes()));

@@ -13,8 +13,10 @@ import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.PackedFile;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
@@ -261,26 +263,40 @@ final class BucketCopy implements AutoCloseable {
             SegmentId id = segment(copy.segmentNumber());
             SegmentEraser eraser = new SegmentEraser(id, orders::concern, /* isDead= */ _ -> false);
             if (eraser.isNeeded(target.open(copy), copy.lengthBytes())) {
-                copies.set(i, without(copy, id, eraser));
+                copies.set(i, without(copy, id, eraser, /* packs= */ i < copies.size() - 1));
             }
         }
     }
 
-    private SegmentCopy without(SegmentCopy copy, SegmentId id, SegmentEraser eraser)
+    /** Writes a copy again; the last one is appended to, and cannot be packed. */
+    private SegmentCopy without(SegmentCopy copy, SegmentId id, SegmentEraser eraser, boolean packs)
             throws IOException {
         String path = temporaryPath();
-        eraser.write(target.open(copy), copy.lengthBytes(), createdAtNanos, target.device(), path);
-        eraser.verify(target.device().openForReading(path), copy.lengthBytes());
+        if (packs) {
+            eraser.writePacked(
+                    target.open(copy),
+                    copy.lengthBytes(),
+                    createdAtNanos,
+                    target.device(),
+                    path,
+                    () -> WritePace.PROMPT);
+        } else {
+            eraser.write(
+                    target.open(copy), copy.lengthBytes(), createdAtNanos, target.device(), path);
+        }
+        eraser.verify(PackedFile.of(target.device().openForReading(path)), copy.lengthBytes());
         String identity =
                 BackupCut.identity(id, createdAtNanos, LogEnd.of(copy.lengthBytes(), List.of()));
-        String name = Backup.pathOf(target, id, identity);
+        String plain = Backup.pathOf(target, id, identity);
+        String name = packs ? plain.replace(".evts", BackupTarget.PACKED_SUFFIX) : plain;
         String sha256;
         try (DeviceFile written = target.device().openForReading(path)) {
             sha256 = copier.checksum(written);
+            copiedBytes += written.size();
         }
         target.device().rename(path, name);
         copiedFiles++;
-        copiedBytes += copy.lengthBytes();
+
         return new SegmentCopy(
                 bucketId, copy.segmentNumber(), name, copy.lengthBytes(), sha256, copy.damages());
     }

@@ -166,8 +166,13 @@ public final class Restore {
     }
 
     private void requireRoom() throws IOException {
-        long length = manifest.lengthBytes();
-        listener.planned(2 * length); // copied, then read for the indexes
+        long length = 0;
+        for (SegmentCopy copy : manifest.segments()) {
+            try (DeviceFile file = source.open(copy)) {
+                length += file.stored().size();
+            }
+        }
+        listener.planned(length + manifest.lengthBytes()); // copied, then read for the indexes
         long needed = length + length / INDEX_DIVISOR;
         long usable = device.usableBytes();
         if (needed > usable) {
@@ -184,7 +189,8 @@ public final class Restore {
             device.createDirectories(segment.directory());
             try (DeviceFile file = source.device().openForReading(copy.file())) {
                 SegmentCopier.Copied copied =
-                        copier.copy(file, copy.lengthBytes(), device, segment.dataFile());
+                        copier.copy(
+                                file.stored(), file.stored().size(), device, segment.dataFile());
                 problems.addAll(copied.problems());
                 if (!copied.sha256().equals(copy.sha256())) {
                     problems.add(

@@ -4,6 +4,8 @@ import io.sierra.storage.check.FrameScan;
 import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.PackedFile;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
@@ -68,8 +70,9 @@ public final class SegmentCopier {
         return new Copied(sha.hex(), problems);
     }
 
-    /** The checksum of a file that is there already. */
-    String checksum(DeviceFile file) throws IOException {
+    /** The checksum of a file that is there already, as the disk has it. */
+    String checksum(DeviceFile copy) throws IOException {
+        DeviceFile file = copy.stored();
         Sha256 sha = new Sha256();
         long end = file.size();
         for (long offset = 0; offset < end; offset += CHUNK_BYTES) {
@@ -81,7 +84,8 @@ public final class SegmentCopier {
     }
 
     /** Fills the chunk; returns the problem if not all could be read. */
-    private Optional<String> read(DeviceFile source, long offset, int length) {
+    private Optional<String> read(DeviceFile source, long offset, int length)
+            throws UnreachableException {
         chunk.clear().limit(length);
         try {
             if (source.read(chunk, offset) == length) {
@@ -95,7 +99,8 @@ public final class SegmentCopier {
     }
 
     /** Reads block by block, as some may be unreadable; returns the first problem. */
-    private Optional<String> readBlocks(DeviceFile source, long offset, int length) {
+    private Optional<String> readBlocks(DeviceFile source, long offset, int length)
+            throws UnreachableException {
         String problem = "";
         for (int at = 0; at < length; at += BLOCK_BYTES) {
             int count = Math.min(BLOCK_BYTES, length - at);
@@ -104,6 +109,8 @@ public final class SegmentCopier {
                 if (source.read(block, offset + at) < count && problem.isEmpty()) {
                     problem = source.name() + " has only " + source.size() + " bytes";
                 }
+            } catch (UnreachableException e) {
+                throw e; // no block is bad
             } catch (IOException e) {
                 block.clear();
                 problem = problem.isEmpty() ? String.valueOf(e.getMessage()) : problem;
@@ -126,7 +133,7 @@ public final class SegmentCopier {
         List<String> damages = new ArrayList<>();
         checkHeader(device, path, segment, name).ifPresent(damages::add);
         try (FrameScan scan =
-                FrameScan.of(device.openForReading(path), segment, name, lengthBytes, _ -> {})) {
+                FrameScan.of(open(device, path), segment, name, lengthBytes, _ -> {})) {
             for (Step step = scan.next(); step != Step.END; step = scan.next()) {
                 if (step == Step.DAMAGE && damages.size() < MAX_DAMAGES) {
                     damages.add(scan.damage().problem());
@@ -136,9 +143,14 @@ public final class SegmentCopier {
         return damages;
     }
 
+    /** Opens a segment that may be packed, and may not have its name yet. */
+    private static DeviceFile open(Device device, String path) throws IOException {
+        return PackedFile.of(device.openForReading(path));
+    }
+
     private static Optional<String> checkHeader(
             Device device, String path, SegmentId segment, String name) throws IOException {
-        try (DeviceFile file = device.openForReading(path)) {
+        try (DeviceFile file = open(device, path)) {
             ByteBuffer head = ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES);
             file.read(head, 0);
             SegmentHeader.decode(head, segment, name);

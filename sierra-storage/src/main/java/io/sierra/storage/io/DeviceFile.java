@@ -84,6 +84,16 @@ public interface DeviceFile extends AutoCloseable {
         return null;
     }
 
+    /** Whether it is a {@link PackedFile}. */
+    default boolean isPacked() {
+        return false;
+    }
+
+    /** The bytes as the disk has them: without the zeros if the file is packed. Closed with it. */
+    default DeviceFile stored() {
+        return this;
+    }
+
     @Override
     void close() throws IOException;
 }

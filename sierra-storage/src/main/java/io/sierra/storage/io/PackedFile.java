@@ -24,7 +24,12 @@ public final class PackedFile implements DeviceFile {
 
     /** The file with its zeros, or the given one if nothing is left out of it. */
     static DeviceFile of(DeviceFile file, String path) {
-        if (!path.endsWith(SUFFIX)) {
+        return path.endsWith(SUFFIX) ? of(file) : file;
+    }
+
+    /** The same for a segment under any name. */
+    public static DeviceFile of(DeviceFile file) {
+        if (file.isPacked()) {
             return file;
         }
         PackedTable table = PackedTable.read(file);
@@ -68,6 +73,16 @@ public final class PackedFile implements DeviceFile {
 
     private long lengthOf(int piece) {
         return table.endOf(piece) - table.placeOf(piece);
+    }
+
+    @Override
+    public boolean isPacked() {
+        return true;
+    }
+
+    @Override
+    public DeviceFile stored() {
+        return file;
     }
 
     /** Maps the file as it is, without its zeros. */

@@ -136,4 +136,14 @@ final class FaultyFile implements DeviceFile {
     public void close() throws IOException {
         file.close();
     }
+
+    @Override
+    public boolean isPacked() {
+        return file.isPacked();
+    }
+
+    @Override
+    public DeviceFile stored() {
+        return new FaultyFile(path, file.stored(), faults, blockBytes);
+    }
 }
