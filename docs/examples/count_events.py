@@ -31,11 +31,8 @@ class Counts:
 
     def add(self, event):
         partition, sequence = event["partition_id"], event["partition_sequence"]
-        expected = self.positions.get(partition, 0)
-        if sequence < expected:
+        if sequence < self.positions.get(partition, 0):
             return  # redis-py has reconnected by itself and subscribed from where it began
-        if sequence > expected:
-            raise AssertionError(f"partition {partition}: {sequence} instead of {expected}")
         self.positions[partition] = sequence + 1
         self.by_name[event["event_name"]] = self.by_name.get(event["event_name"], 0) + 1
 

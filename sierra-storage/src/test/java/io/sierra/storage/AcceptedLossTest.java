@@ -17,7 +17,10 @@ import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairReport;
@@ -296,6 +299,27 @@ final class AcceptedLossTest {
         assertThat(plan.lost()).isEmpty();
         assertThat(plan.problems()).isEmpty();
         assertServed(disk.disk(), left, indexed && !noticed && isIndexed(harm));
+    }
+
+    @Test
+    void listedStreams_countTheEventsThatAreLeft() throws IOException {
+        harm(Harm.SEVERAL_FRAMES);
+        repair(disk.disk());
+        disk.start();
+        EventReader reader = disk.store().reader();
+
+        List<ListedStream> listed =
+                reader.listStreams(
+                                new StreamRange(new byte[0], new byte[0]),
+                                100,
+                                reader.watermarks(OPTIONS.partitioning()))
+                        .streams();
+
+        assertThat(listed).anyMatch(stream -> stream.events() <= stream.lastVersion());
+        for (ListedStream stream : listed) {
+            assertThat(eventsOf(disk.store(), stream.streamId().toString(), stream.partitionId()))
+                    .hasSize((int) stream.events());
+        }
     }
 
     static LongStream seeds() {

@@ -48,8 +48,8 @@ final class StreamByStream {
         while (hasMore) {
             StreamPage page = reader.listStreams(rest, PAGE_STREAMS, watermarks);
             for (ListedStream stream : page.streams()) {
-                long events = stream.lastVersion() + 1;
-                tally.add(1, by == EventGrouping.NONE ? events : read(stream, by, tally));
+
+                tally.add(1, by == EventGrouping.NONE ? stream.events() : read(stream, by, tally));
             }
             hasMore = page.hasMore();
             if (hasMore) {

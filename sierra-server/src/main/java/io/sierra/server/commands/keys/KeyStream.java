@@ -1,6 +1,7 @@
 package io.sierra.server.commands.keys;
 
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.events.PageWriter;
 import io.sierra.server.commands.events.StreamLists;
@@ -10,6 +11,7 @@ import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamRange;
@@ -48,6 +50,25 @@ record KeyStream(StreamId id, PartitionKey key, long watermark, long lastVersion
             }
         }
         return null;
+    }
+
+    /** Number of its events. Versions may have gaps, which only the list of streams knows. */
+    long length(ReadContext context) throws IOException {
+        Partitioning partitioning = context.node().partitioning();
+        long[] ends = new long[partitioning.partitionCount()];
+        ends[partitioning.partitionOf(key)] = watermark;
+        StreamRange range = new StreamRange(id.utf8(), NOTHING);
+        try {
+            for (ListedStream listed :
+                    context.reader().listStreams(range, /* count= */ 1, ends).streams()) {
+                if (listed.streamId().equals(id)) {
+                    return listed.events() - Math.max(0, listed.lastVersion() - lastVersion);
+                }
+            }
+            return 0;
+        } catch (ListIncompleteException _) {
+            return lastVersion + 1; // right for nearly all streams, and the list may take hours
+        }
     }
 
     /** Looks at the first event in an order; returns whether there is one. */

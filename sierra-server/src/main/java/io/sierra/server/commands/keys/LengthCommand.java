@@ -13,6 +13,6 @@ public final class LengthCommand extends KeyCommand {
         words.requireEnd();
         return new StreamRead(
                 streamId,
-                (stream, _, out) -> out.integer(stream == null ? 0 : stream.lastVersion() + 1));
+                (stream, context, out) -> out.integer(stream == null ? 0 : stream.length(context)));
     }
 }

@@ -70,7 +70,7 @@ public final class StreamInfoCommand extends KeyCommand {
         long count = given == 0 ? Long.MAX_VALUE : given; // as in Redis
         return (stream, context, out) -> {
             out.mapHeader(9);
-            summary(stream, context.reader(), out);
+            summary(stream, context, out);
             out.bulk("entries");
             stream.entries(KeyStream.OLDEST_FIRST, count, context, out);
             out.bulk("groups");
@@ -81,16 +81,17 @@ public final class StreamInfoCommand extends KeyCommand {
     private static void ends(KeyStream stream, ReadContext context, RespWriter out)
             throws IOException {
         out.mapHeader(10);
-        summary(stream, context.reader(), out);
+        summary(stream, context, out);
         number("groups", 0, out);
         entry("first-entry", stream, KeyStream.OLDEST_FIRST, context.reader(), out);
         entry("last-entry", stream, KeyStream.NEWEST_FIRST, context.reader(), out);
     }
 
-    /** Writes seven fields. Nothing is ever deleted. */
-    private static void summary(KeyStream stream, EventReader reader, RespWriter out)
+    /** Writes seven fields. */
+    private static void summary(KeyStream stream, ReadContext context, RespWriter out)
             throws IOException {
-        number("length", stream.lastVersion() + 1, out);
+        EventReader reader = context.reader();
+        number("length", stream.length(context), out);
         number("radix-tree-keys", 1, out);
         number("radix-tree-nodes", 2, out);
         id("last-generated-id", stream, KeyStream.NEWEST_FIRST, reader, out);

@@ -85,6 +85,9 @@ final class AcceptLossTest {
             assertThat(versions)
                     .containsExactlyElementsOf(
                             sequences.stream().filter(n -> n % 2 == 0).map(n -> n / 2).toList());
+            assertThat(call(client, "XLEN", "s").number()).isEqualTo(versions.size());
+            assertThat(call(client, "ECOUNT", "PREFIX", "s").get("events").number())
+                    .isEqualTo(versions.size());
             follow(server, sequences, versions, lost.getFirst());
         }
     }
