@@ -34,7 +34,7 @@ final class Divergence {
         long index = append.previous().index();
         compare(index, append.previous().term(), log);
         for (ReplicaLog.Entry entry : append.entries()) {
-            index++;
+            index += entry.span(); // X5
             compare(index, entry.term(), log);
         }
     }

@@ -119,8 +119,11 @@ final class Leadership implements Role {
         /** Notes that these entries are in flight. */
         void sent(List<ReplicaLog.Entry> entries) {
             if (!entries.isEmpty()) {
-                next += entries.size();
-                long bytes = entries.stream().mapToLong(ReplicaLog.Entry::lengthBytes).sum();
+                long bytes = 0;
+                for (ReplicaLog.Entry entry : entries) {
+                    next += entry.span(); // X5
+                    bytes += entry.lengthBytes();
+                }
                 sent.addLast(new Sent(next - 1, bytes));
                 sentBytes += bytes;
             }

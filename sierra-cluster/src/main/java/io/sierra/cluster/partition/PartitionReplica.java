@@ -601,7 +601,7 @@ public final class PartitionReplica {
         }
         List<ReplicaLog.Entry> entries = log.entriesFrom(fetch.from() + 1);
         LogPoint previous = new LogPoint(log.termAt(fetch.from()), fetch.from());
-        boolean isLast = fetch.from() + entries.size() >= log.end().index();
+        boolean isLast = lastIndexOf(fetch.from(), entries) >= log.end().index();
         actions.send(from, new Message.Fetched(fetch.term(), previous, entries, isLast));
     }
 
@@ -613,12 +613,12 @@ public final class PartitionReplica {
                 || !contains(fetched.previous())) {
             return;
         }
-        if (differs(fetched.previous().index(), fetched.previous().term())) {
+        if (differenceIn(fetched.previous(), fetched.entries()) > 0) {
             refuseToFollow(from);
             return;
         }
         long stored = store(fetched.previous().index(), fetched.entries());
-        if (stored < fetched.previous().index() + fetched.entries().size()) {
+        if (stored < lastIndexOf(fetched.previous().index(), fetched.entries())) {
             follow(null, times.election()); // there is no room to lead
             return;
         }
@@ -711,31 +711,49 @@ public final class PartitionReplica {
             return true;
         }
         divergence = null; // the log of this leader may be another one
-        long index = append.previous().index();
-        long different = differs(index, append.previous().term()) ? index : 0;
-        for (ReplicaLog.Entry entry : append.entries()) {
-            index++;
-            if (different > 0 || index > watermark) {
-                break;
-            }
-            different = differs(index, entry.term()) ? index : 0;
-        }
+        long different = differenceIn(append.previous(), append.entries());
         if (different > 0) {
             divergence = new Divergence(append.term(), different);
         }
         return different > 0;
     }
 
+    /** Index at which a message differs from the settled part of this log; 0 if there is none. */
+    private long differenceIn(LogPoint previous, List<ReplicaLog.Entry> entries) {
+        long settled = settledIndex();
+        long index = previous.index();
+        if (differs(index, previous.term(), settled)) {
+            return index;
+        }
+        for (int i = 0; i < entries.size() && index < settled; i++) {
+            ReplicaLog.Entry entry = entries.get(i);
+            // X5: logs may part within a run, and no chain shows that once it is cut.
+            index = Math.min(index + entry.span(), settled);
+            if (differs(index, entry.term(), settled)) {
+                return index;
+            }
+        }
+        return 0;
+    }
+
+    /**
+     * Index up to which entries are never replaced. X5: a run proves that it was confirmed, also
+     * before the watermark says so.
+     */
+    private long settledIndex() {
+        return Math.max(watermark, log.lastGoneIndex());
+    }
+
     /**
      * Whether it is certain that a confirmed entry has another term than this one. The disk is not
      * read for that: a new leader's first entry has a higher term than any before it.
      */
-    private boolean differs(long index, long term) {
-        if (index > watermark || term < 0) {
+    private boolean differs(long index, long term, long settled) {
+        if (index > settled || term < 0) {
             return false;
         }
         long known = log.knownTermAt(index);
-        return known < 0 ? term > log.termAt(watermark) : term != known;
+        return known < 0 ? term > log.termAt(settled) : term != known;
     }
 
     /**
@@ -765,25 +783,54 @@ public final class PartitionReplica {
      */
     private long store(long previousIndex, List<ReplicaLog.Entry> entries) {
         long last = log.end().index();
+        long there = previousIndex;
         for (int i = 0; i < entries.size(); i++) {
-            long index = previousIndex + 1 + i;
-            boolean isThere =
-                    index <= watermark
-                            || (index <= last && log.termAt(index) == entries.get(i).term());
-            if (!isThere) {
-                assert !(role instanceof Leadership) : "A4: a leader only appends to its log";
-                assert entries.get(i).term() <= promised
-                        : "A2: an entry of a term that is not promised";
-                int written = log.write(index, entries.subList(i, entries.size()));
-                if (written < 0) {
-                    divergence = new Divergence(promised, /* index= */ 1);
-                    return index - 1;
-                }
-                writes++;
-                return index - 1 + written;
+            ReplicaLog.Entry entry = entries.get(i);
+            long before = there;
+            long lastOfEntry = before + entry.span();
+            there = Math.clamp(watermark, before, lastOfEntry);
+            while (there < Math.min(lastOfEntry, last) && log.termAt(there + 1) == entry.term()) {
+                there++;
+            }
+            if (there < lastOfEntry) {
+                return writeBehind(there, cut(entries.subList(i, entries.size()), there - before));
             }
         }
-        return previousIndex + entries.size();
+        return there;
+    }
+
+    /** X5: leaves out the first indexes of a run, which this log has. */
+    private static List<ReplicaLog.Entry> cut(List<ReplicaLog.Entry> entries, long indexes) {
+        if (indexes == 0) {
+            return entries;
+        }
+        List<ReplicaLog.Entry> rest = new ArrayList<>(entries);
+        rest.set(0, entries.getFirst().withoutFirst(indexes));
+        return rest;
+    }
+
+    /** Writes entries behind an index, and returns the last index that there was room for. */
+    private long writeBehind(long previousIndex, List<ReplicaLog.Entry> entries) {
+        assert !(role instanceof Leadership) : "A4: a leader only appends to its log";
+        assert entries.getFirst().term() <= promised
+                : "A2: an entry of a term that is not promised";
+        assert previousIndex >= log.lastGoneIndex() : "X5: a run would be replaced";
+        int written = log.write(previousIndex + 1, entries);
+        if (written < 0) {
+            divergence = new Divergence(promised, /* index= */ 1);
+            return previousIndex;
+        }
+        writes++;
+        return lastIndexOf(previousIndex, entries.subList(0, written));
+    }
+
+    /** X5: index at which entries end; a run takes several. */
+    private static long lastIndexOf(long previousIndex, List<ReplicaLog.Entry> entries) {
+        long index = previousIndex;
+        for (ReplicaLog.Entry entry : entries) {
+            index += entry.span();
+        }
+        return index;
     }
 
     /** H3: takes over at the leader's request, but only if a majority hears it. */

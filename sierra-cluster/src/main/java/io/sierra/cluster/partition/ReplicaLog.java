@@ -6,6 +6,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The log of a partition on this node, as its protocol sees it. Writes need not be durable before
  * {@link PartitionReplica#onSynced} says so.
+ *
+ * <p>A <i>run</i> is one entry that stands for several of one term whose events have expired (rule
+ * X5). They keep their indexes, so any index given here may lie within a run, except that of {@link
+ * #write}.
  */
 public interface ReplicaLog {
     /** Fields of an entry that the protocol reads. */
@@ -18,10 +22,29 @@ public interface ReplicaLog {
 
         /** Length of the entry in a message. */
         int lengthBytes();
+
+        /** Number of indexes that it takes: one, unless it is a run. */
+        default long span() {
+            return 1;
+        }
+
+        /**
+         * The rest of a run. The log that writes it chains it to its own last entry.
+         *
+         * @param indexes to leave out: at least one, and fewer than {@link #span}
+         */
+        default Entry withoutFirst(long indexes) {
+            throw new IllegalStateException("only a run can be cut");
+        }
     }
 
     /** Position of the last entry. */
     LogPoint end();
+
+    /** Last index of the last run, even of one that stands for a single entry; 0 without runs. */
+    default long lastGoneIndex() {
+        return 0;
+    }
 
     /** Term of the entry at this index; 0 at index 0, negative if it cannot be read. */
     long termAt(long index);
@@ -40,14 +63,15 @@ public interface ReplicaLog {
 
     /**
      * Some entries from this index on, as many as fit into a message. None if they cannot be read.
+     * Of a run that begins before the index, the first one is the rest.
      */
     List<Entry> entriesFrom(long index);
 
     /**
      * Writes entries at this index. They replace what is there and all after it (rule D4).
      *
-     * @return number of entries written; fewer if there is no room for more, negative if they do
-     *     not fit although the entry before them has the right term
+     * @return number of entries written, a run counting as one; fewer if there is no room for more,
+     *     negative if they do not fit although the entry before them has the right term
      */
     int write(long index, List<Entry> entries);
 

@@ -3,6 +3,7 @@ package io.sierra.cluster.sim;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Clients of a partition: they store events, some only if there are as many as they expect, and ask
@@ -15,7 +16,11 @@ final class Clients {
     /** Each event whose id is a multiple of this is an order to erase another one. */
     private static final int EVENTS_PER_ORDER = 16;
 
+    /** Where events expire, about one in so many is such an order, and one is sent again. */
+    private static final int EVENTS_PER_EXPIRY = 5;
+
     private final RandomGenerator random;
+    private final boolean hasExpiry;
     private final List<Request> open = new ArrayList<>();
     private int lastId;
 
@@ -30,6 +35,7 @@ final class Clients {
         private final int eventId;
         private final int expectedEvents;
         private final int erasedEvent;
+        private final boolean isExpiry;
         private final int knownAtStart = knownEvents;
         private long nextTry;
         private int actualEvents;
@@ -39,6 +45,8 @@ final class Clients {
             this.expectedEvents = expectedEvents;
             int erased = isOrder(eventId) ? random.nextInt(eventId) : 0;
             this.erasedEvent = isOrder(erased) ? 0 : erased; // orders are needed
+            this.isExpiry =
+                    hasExpiry && !isOrder(eventId) && random.nextInt(EVENTS_PER_EXPIRY) == 0;
         }
 
         private static boolean isOrder(int eventId) {
@@ -57,6 +65,16 @@ final class Clients {
         /** Event that this one erases if it is stored before; 0 if it is no such order. */
         int erasedEvent() {
             return erasedEvent;
+        }
+
+        /** What expires by this event, behind a log of this size; null if it is no such order. */
+        @Nullable Expiry expiryIn(long size) {
+            if (!isExpiry) {
+                return null;
+            }
+            long last = Math.max(1, size - random.nextInt(random.nextInt(4) == 0 ? 100 : 4));
+            long first = Math.max(1, last - random.nextInt(40));
+            return new Expiry(first, last, random.nextBoolean() ? 0 : 2 + random.nextInt(10));
         }
 
         void actualEvents(int count) {
@@ -82,7 +100,12 @@ final class Clients {
     }
 
     Clients(RandomGenerator random) {
+        this(random, /* hasExpiry= */ false);
+    }
+
+    Clients(RandomGenerator random, boolean hasExpiry) {
         this.random = random;
+        this.hasExpiry = hasExpiry;
     }
 
     /** A new event. */
@@ -102,6 +125,10 @@ final class Clients {
         if (open.size() < OPEN_REQUESTS) {
             int expected = random.nextInt(4) == 0 ? knownEvents + random.nextInt(2) : -1;
             open(expected);
+        }
+        if (hasExpiry && random.nextInt(EVENTS_PER_EXPIRY) == 0) {
+            int old = Math.max(1, lastId - random.nextInt(50)); // its id may be forgotten by now
+            send(nowMillis, new Request(old, /* expectedEvents= */ -1), nodes);
         }
         for (Request request : List.copyOf(open)) {
             if (nowMillis >= request.nextTry) {

@@ -3,8 +3,10 @@ package io.sierra.cluster.sim;
 import static io.sierra.cluster.sim.SimulatedLog.PLENTY;
 
 import io.sierra.cluster.partition.Configuration;
+import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Message;
+import io.sierra.cluster.partition.ReplicaLog;
 import io.sierra.cluster.sim.Links.Topology;
 import io.sierra.storage.SimulationTrace;
 import java.util.ArrayList;
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * voters have theirs and make a majority without it.
  */
 public final class ClusterSimulation implements SimulatedNode.Network {
+    /** Events expire in the stories from this seed on, but for every fourth one. */
+    static final long FIRST_SEED_WITH_EXPIRY = 10_000;
+
     private static final int TICK_MILLIS = 20;
     private static final int CLIENT_MILLIS = 50;
     private static final int TROUBLES = 8;
@@ -42,6 +47,7 @@ public final class ClusterSimulation implements SimulatedNode.Network {
     private final Links links;
     private final Map<SimulatedNode, SimulatedNode.Copy> copies = new LinkedHashMap<>();
     private final boolean hasFixedMembers;
+    private final boolean hasExpiry;
     private final int replicas;
     private final Topology lastTopology;
     private int lossPercent = 2;
@@ -49,25 +55,40 @@ public final class ClusterSimulation implements SimulatedNode.Network {
     private long lives;
 
     ClusterSimulation(long seed) {
-        this(new Random(seed));
+        this(new Random(seed), seed >= FIRST_SEED_WITH_EXPIRY && seed % 4 != 3);
     }
 
-    private ClusterSimulation(Random random) {
-        this(random, random.nextInt(4) == 0 ? 5 : 3, random.nextInt(3) > 0, Topology.any(random));
+    private ClusterSimulation(Random random, boolean hasExpiry) {
+        this(
+                random,
+                random.nextInt(4) == 0 ? 5 : 3,
+                random.nextInt(3) > 0,
+                Topology.any(random),
+                hasExpiry);
     }
 
     /** A story with fixed members, whose network ends like this. */
     ClusterSimulation(long seed, int replicas, Topology topology) {
-        this(new Random(seed), replicas, /* hasFixedMembers= */ true, topology);
+        this(
+                new Random(seed),
+                replicas,
+                /* hasFixedMembers= */ true,
+                topology,
+                /* hasExpiry= */ false);
     }
 
     private ClusterSimulation(
-            Random random, int replicas, boolean hasFixedMembers, Topology lastTopology) {
+            Random random,
+            int replicas,
+            boolean hasFixedMembers,
+            Topology lastTopology,
+            boolean hasExpiry) {
         this.random = random;
         this.replicas = replicas;
         this.hasFixedMembers = hasFixedMembers;
         this.lastTopology = hasFixedMembers ? lastTopology : Topology.FULL;
-        clients = new Clients(random);
+        this.hasExpiry = hasExpiry;
+        clients = new Clients(random, hasExpiry);
         int count = hasFixedMembers ? replicas : replicas + random.nextInt(2);
         boolean grows = !hasFixedMembers && random.nextBoolean();
         for (int i = 0; i < count; i++) {
@@ -102,6 +123,9 @@ public final class ClusterSimulation implements SimulatedNode.Network {
         for (int trouble = 0; trouble < TROUBLES; trouble++) {
             runFor(200 + random.nextInt(1_500));
             makeTrouble();
+            if (hasExpiry) {
+                leaveBehind(nodes.get(random.nextInt(nodes.size())));
+            }
             copySomeDisk();
         }
         settleDown();
@@ -181,6 +205,11 @@ public final class ClusterSimulation implements SimulatedNode.Network {
         time.after(CLIENT_MILLIS, this::actAsClients);
         clients.act(time.now(), nodes);
         nodes.forEach(SimulatedNode::rewriteSometimes);
+        for (SimulatedNode node : nodes) {
+            if (hasExpiry && random.nextInt(2 << node.index) == 0) { // some are much slower
+                node.makeSomeRuns();
+            }
+        }
     }
 
     // ---- Trouble
@@ -204,6 +233,16 @@ public final class ClusterSimulation implements SimulatedNode.Network {
         if (node.isUp()) {
             node.crash();
             time.after(50 + random.nextInt(2_000), () -> restart(node));
+        }
+    }
+
+    /**
+     * Lets a node lag, and forget how much is confirmed: it is sent runs of which it has a part.
+     */
+    private void leaveBehind(SimulatedNode node) {
+        if (node.isUp() && random.nextBoolean()) {
+            crash(node);
+            node.lowerNotedWatermark(Math.max(0, node.log.size() - random.nextInt(50)));
         }
     }
 
@@ -278,6 +317,7 @@ public final class ClusterSimulation implements SimulatedNode.Network {
             long watermark = node.replica == null ? 0 : node.replica.watermark();
             if (watermark >= confirmed) {
                 node.log.rewrite(watermark);
+                node.log.makeRuns(1, watermark);
                 history.requireContent(node.log, watermark);
             } else if (lastTopology == Topology.FULL
                     && target().contains(node.member)
@@ -297,7 +337,8 @@ public final class ClusterSimulation implements SimulatedNode.Network {
     // ---- Network and disks
 
     @Override
-    public void send(SimulatedNode from, Member to, Message message) {
+    public void send(SimulatedNode from, Member to, Message sent) {
+        Message message = hasExpiry && random.nextBoolean() ? withWholeRun(sent, from.log) : sent;
         SimulatedNode receiver = nodes.get(to.node());
         if (!links.isOpen(from.index, to.node()) || random.nextInt(100) < lossPercent) {
             return;
@@ -308,6 +349,19 @@ public final class ClusterSimulation implements SimulatedNode.Network {
         if (random.nextInt(100) == 0) {
             time.after(delay + random.nextInt(500), () -> deliver(sender, receiver, to, message));
         }
+    }
+
+    /** Lets a message that begins within a run begin before it, so that the receiver has to cut. */
+    private static Message withWholeRun(Message message, SimulatedLog log) {
+        if (!(message instanceof Message.Append append) || append.entries().isEmpty()) {
+            return message;
+        }
+        long first = log.runStartOf(append.previous().index() + 1);
+        List<ReplicaLog.Entry> entries = new ArrayList<>(append.entries());
+        entries.set(0, log.toSend(first));
+        LogPoint previous = new LogPoint(log.termAt(first - 1), first - 1);
+        return new Message.Append(
+                append.term(), append.round(), previous, entries, append.watermark());
     }
 
     private void deliver(Member sender, SimulatedNode receiver, Member to, Message message) {
@@ -331,6 +385,10 @@ public final class ClusterSimulation implements SimulatedNode.Network {
                 });
     }
 
+    History history() {
+        return history;
+    }
+
     /** Summary for people. */
     String summary() {
         long diverged =
@@ -338,13 +396,17 @@ public final class ClusterSimulation implements SimulatedNode.Network {
                         .filter(node -> node.replica != null && node.replica.divergedFrom() > 0)
                         .count();
         return ("%d replicas, %d leaderships, %d events confirmed, %d acknowledged, %d refused,"
-                        + " %d logs with events that others have forgotten")
+                        + " %d logs with events that others have forgotten,"
+                        + " %d runs sent, %d cut, %d events stored again")
                 .formatted(
                         nodes.size(),
                         history.leaderships(),
                         history.confirmedEvents(),
                         history.acknowledgedEvents(),
                         clients.refusals(),
-                        diverged);
+                        diverged,
+                        history.runsSent(),
+                        history.runsCut(),
+                        history.eventsStoredAgain());
     }
 }

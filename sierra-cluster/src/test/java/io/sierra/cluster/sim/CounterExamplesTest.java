@@ -6,11 +6,13 @@ import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Message;
+import io.sierra.cluster.partition.ReplicaLog;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.sim.Links.Topology;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -727,5 +729,249 @@ final class CounterExamplesTest {
         b.replica.onMessage(stage.now(), a.member, late);
         assertThat(b.log.size()).isEqualTo(end);
         assertThat(b.log.entryAt(b.log.indexOf(1)).isHusk()).isTrue();
+    }
+
+    private void appendAll(SimulatedNode leader, int firstEvent, int lastEvent) {
+        IntStream.rangeClosed(firstEvent, lastEvent).forEach(event -> stage.append(leader, event));
+    }
+
+    /** A leader has the order 100 confirmed with one follower, and rewrites its files. */
+    private void makeRuns(
+            SimulatedNode leader, SimulatedNode follower, int firstEvent, int lastEvent) {
+        stage.expire(leader, 100, firstEvent, lastEvent);
+        stage.exchange(leader, follower);
+        leader.log.makeRuns(1, leader.log.size());
+        stage.dropAll();
+    }
+
+    /** Spans of the entries that a node would send of its whole log. */
+    private static List<Long> spans(SimulatedNode node) {
+        return node.log.entriesFrom(1).stream().map(ReplicaLog.Entry::span).toList();
+    }
+
+    private static void assertSameLog(SimulatedNode node, SimulatedNode leader) {
+        assertThat(node.log.end()).isEqualTo(leader.log.end());
+        assertThat(node.log.hashAt(node.log.size())).isEqualTo(leader.log.hashAt(node.log.size()));
+    }
+
+    /** The order spans a change of leaders, a list of voters and an order to erase. */
+    @Test
+    void z5_entriesWithoutEventsAndOrders_endARunAndStay() {
+        stage.elect(a, b);
+        appendAll(a, 1, 2);
+        stage.exchange(a, b);
+        stage.elect(b, c);
+        appendAll(b, 3, 5);
+        Configuration voters = new Configuration(List.of(b.member, a.member, c.member), 0);
+        b.log.writeConfiguration(b.replica.term(), voters);
+        appendAll(b, 6, 7);
+        stage.erase(b, 8, /* erasedEvent= */ 6);
+        appendAll(b, 9, 12);
+        makeRuns(b, a, 1, 12);
+        stage.exchange(b, c);
+        assertThat(spans(c)).containsExactly(1L, 1L, 2L, 1L, 3L, 1L, 2L, 1L, 4L, 1L);
+        assertThat(configurationOf(c)).isEqualTo(voters);
+        assertThat(c.log.indexOf(8)).isPositive();
+        assertSameLog(c, b);
+    }
+
+    /** The answer and the next heartbeat both come behind all that was sent. */
+    @Test
+    void z6_runInAMessage_countsForAllOfItsIndexes() {
+        stage.elect(a, b);
+        appendAll(a, 1, 5);
+        makeRuns(a, b, 1, 5);
+        while (c.log.size() < a.log.size()) {
+            stage.pass(100);
+            stage.tick(a);
+            stage.deliver(a, b);
+            stage.deliver(b, a);
+            stage.deliver(c, a);
+            stage.deliver(a, c);
+            stage.sync(c);
+            assertThat(stage.isLeading(a)).isTrue();
+        }
+        assertThat(stage.history.runsSent()).isEqualTo(1);
+        assertThat(((Message.Ack) stage.under(c, a).getLast()).match()).isEqualTo(a.log.size());
+        stage.pass(100);
+        stage.tick(a);
+        assertThat(((Message.Append) stage.under(a, c).getLast()).previous())
+                .isEqualTo(a.log.end());
+    }
+
+    @Test
+    void z6_candidateThatFetchesARun_leadsWithAllThatFollows() {
+        stage.elect(a, b);
+        appendAll(a, 1, 60);
+        makeRuns(a, b, 1, 5);
+        stage.crash(a);
+        stage.elect(c, a);
+        assertThat(stage.history.runsSent()).isEqualTo(1);
+        assertThat(c.log.indexOf(100)).isEqualTo(a.log.indexOf(100));
+    }
+
+    /** C has two of five events, and does not know them to be confirmed. */
+    @Test
+    void z7_receiverThatHasTheFirstEntriesOfARun_takesTheRest() {
+        stage.elect(a, b);
+        appendAll(a, 1, 2);
+        stage.exchange(a, c);
+        stage.crash(c);
+        appendAll(a, 3, 5);
+        makeRuns(a, b, 1, 5);
+        assertThat(c.replica.watermark()).isLessThan(c.log.indexOf(1));
+        stage.crash(a);
+        stage.elect(c, a);
+        assertThat(stage.history.runsCut()).isEqualTo(1);
+        assertThat(spans(c)).containsExactly(1L, 1L, 1L, 1L, 3L, 1L, 1L);
+        stage.exchange(c, a);
+        assertSameLog(a, c);
+        c.log.makeRuns(1, c.log.size());
+        assertThat(spans(c)).containsExactly(1L, 1L, 5L, 1L, 1L);
+    }
+
+    /** C's third event and its leadership were never confirmed. */
+    @Test
+    void z7_receiverWithAWrongTailWithinARun_replacesThatAlone() {
+        stage.elect(a, b);
+        appendAll(a, 1, 2);
+        stage.exchange(a, c);
+        stage.crash(c);
+        appendAll(a, 3, 5);
+        stage.sync(a);
+        stage.dropAll();
+        stage.elect(c, b);
+        stage.append(c, 6);
+        stage.sync(c);
+        stage.elect(a, b);
+        makeRuns(a, b, 1, 5);
+        stage.exchange(a, c);
+        assertThat(stage.history.runsCut()).isEqualTo(1);
+        assertThat(c.log.indexOf(6)).isZero();
+        assertSameLog(c, a);
+    }
+
+    /** A message with an event comes once more when the file has been rewritten. */
+    @Test
+    void z8_runAndItsEntries_doNotReplaceEachOther() {
+        stage.elect(a, b);
+        stage.exchange(a, b);
+        stage.append(a, 1);
+        Message late = stage.under(a, b).getLast();
+        assertThat(entriesIn(late)).isEqualTo(1);
+        appendAll(a, 2, 3);
+        makeRuns(a, b, 1, 3);
+        b.log.makeRuns(1, b.log.size());
+        stage.crash(b);
+        b.replica.onMessage(stage.now(), a.member, late);
+        assertThat(spans(b)).containsExactly(1L, 1L, 3L, 1L);
+    }
+
+    @Test
+    void z9_orderThatIsReplaced_hasMadeNoRun() {
+        stage.elect(a, b);
+        appendAll(a, 1, 2);
+        stage.exchange(a, b);
+        stage.expire(a, 100, 1, 2);
+        stage.sync(a);
+        stage.crash(a);
+        a.log.makeRuns(1, a.log.size());
+        stage.elect(b, c);
+        stage.exchange(b, a);
+        a.log.makeRuns(1, a.log.size());
+        assertThat(a.log.indexOf(100)).isZero();
+        assertThat(a.log.shows(a.log.indexOf(1))).isTrue();
+    }
+
+    /** The follower still has the first event when it gets the second one with that id. */
+    @Test
+    void z10_idOfAnEventThatIsGone_isFreeOnAllReplicas() {
+        stage.elect(a, b);
+        stage.exchange(a, b);
+        Clients.Request request = new Clients(new Random(1)).open(/* expectedEvents= */ -1);
+        a.request(stage.now(), request);
+        stage.expire(a, 100, 1, 1);
+        stage.exchange(a, b);
+        long end = a.log.size();
+        a.request(stage.now(), request);
+        assertThat(a.log.size()).isEqualTo(end);
+        a.log.makeRuns(1, end);
+        a.request(stage.now(), request);
+        stage.exchange(a, b);
+        b.log.makeRuns(1, end);
+        assertThat(b.log.indexOf(1)).isEqualTo(end + 1);
+        assertThat(b.log.shows(end + 1)).isTrue();
+    }
+
+    /**
+     * A has a run of five events, and a watermark before it. B and C are set back to the second
+     * event, and B begins to lead in the place of the third, which is returned.
+     */
+    private long forgetTheEndOfARun() {
+        stage.elect(a, b);
+        appendAll(a, 1, 2);
+        stage.exchange(a, b);
+        SimulatedNode.Copy copy = b.copyDisk();
+        appendAll(a, 3, 5);
+        long third = a.log.indexOf(3);
+        makeRuns(a, b, 1, 5);
+        a.crash();
+        a.lowerNotedWatermark(1);
+        a.start(stage.now());
+        stage.history.forget();
+        b.setBack(copy);
+        b.start(stage.now());
+        stage.elect(b, c);
+        stage.exchange(b, c);
+        return third;
+    }
+
+    @Test
+    void z11_runBeyondTheWatermark_isNotReplacedInPart() {
+        long third = forgetTheEndOfARun();
+        stage.exchange(b, a);
+        assertThat(a.replica.divergedFrom()).isEqualTo(third);
+        assertThat(spans(a)).containsExactly(1L, 1L, 5L, 1L);
+    }
+
+    @Test
+    void z11_candidateWithARunBeyondItsWatermark_fetchesNothingIntoIt() {
+        forgetTheEndOfARun();
+        stage.campaign(a, c);
+        assertThat(stage.isLeading(a)).isFalse();
+        assertThat(spans(a)).containsExactly(1L, 1L, 5L, 1L);
+    }
+
+    /** B has forgotten that C led behind the second event, and follows A, which never heard it. */
+    @Test
+    void z12_logsThatPartWithinARun_areNotJoinedByCuttingIt() {
+        stage.elect(a, b);
+        appendAll(a, 1, 2);
+        stage.exchange(a, b);
+        SimulatedNode.Copy copy = b.copyDisk();
+        appendAll(a, 3, 6);
+        long third = a.log.indexOf(3);
+        stage.dropAll();
+        stage.elect(c, b);
+        stage.append(c, 7);
+        stage.exchange(c, b);
+        assertThat(c.replica.watermark()).isEqualTo(third + 1);
+        stage.history.forget();
+        b.setBack(copy);
+        b.start(stage.now());
+        while (a.replica.term() < c.replica.term()) {
+            stage.elect(a, b);
+        }
+        makeRuns(a, b, 1, 6);
+        long term = a.replica.term();
+        LogPoint beforeRun = new LogPoint(a.log.termAt(2), 2);
+        Message.Round round = new Message.Round(1, stage.now());
+        c.replica.onMessage(
+                stage.now(),
+                a.member,
+                new Message.Append(term, round, beforeRun, a.log.entriesFrom(3), a.log.size()));
+        assertThat(c.log.size()).isEqualTo(third + 1);
+        stage.exchange(a, c);
+        assertThat(c.replica.divergedFrom()).isEqualTo(third);
     }
 }

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -31,10 +32,21 @@ final class History {
     /** Term of the leadership that confirmed each entry first. */
     private final List<Long> confirmedIn = new ArrayList<>();
 
-    private final Set<Integer> confirmedEvents = new HashSet<>();
+    /** Index at which each event was confirmed last. */
+    private final Map<Integer, Long> confirmedEvents = new HashMap<>();
 
-    /** Index of the first confirmed order to erase an entry, by the index of that. */
+    /** Index of the first confirmed order that erases an entry or lets it expire, by its index. */
     private final Map<Long, Long> erasures = new HashMap<>();
+
+    /** Index of the first confirmed order by which an entry expires, whatever disks forget. */
+    private final Map<LogPoint, Long> expiries = new HashMap<>();
+
+    /** Entries that some replica has made part of a run. */
+    private final Set<LogPoint> gone = new HashSet<>();
+
+    private int runsSent;
+    private int runsCut;
+    private int eventsStoredAgain;
 
     /** Index by event, as clients were told. */
     private final Map<Integer, Long> acknowledged = new HashMap<>();
@@ -54,16 +66,33 @@ final class History {
 
     /** Notes an entry written after one with this hash; returns its own. */
     long written(long index, SimulatedEntry entry, long hashBefore) {
+        LogPoint point = new LogPoint(entry.term(), index);
+        if (entry.isGone()) {
+            if (!expiries.containsKey(point)) {
+                throw violation("entry %d is gone without a confirmed order".formatted(index));
+            }
+            gone.add(point);
+        }
         if (entry.isHusk() && !hasForgotten && !erasures.containsKey(index)) {
             throw violation("entry %d is a husk without a confirmed order".formatted(index));
         }
         long hash = entry.digest() * 31L + hashBefore * 1_000_003;
-        Long other = written.putIfAbsent(new LogPoint(entry.term(), index), hash);
+        Long other = written.putIfAbsent(point, hash);
         if (other != null && other != hash) {
             throw violation(
                     "logs differ before entry %d of term %d".formatted(index, entry.term()));
         }
         return hash;
+    }
+
+    /** Whether some replica has forgotten the event id of this entry, which is free then. */
+    boolean isForgotten(LogPoint point) {
+        return gone.contains(point);
+    }
+
+    private boolean isForgotten(long confirmedIndex) {
+        long term = confirmedEntries.get((int) confirmedIndex - 1).term();
+        return isForgotten(new LogPoint(term, confirmedIndex));
     }
 
     /** Notes a leader. */
@@ -91,6 +120,12 @@ final class History {
 
     /** Notes entries up to {@code to} as confirmed by a replica. */
     void confirmed(Member member, SimulatedLog log, long from, long to, long term) {
+        for (long index = from + 1; index <= to; index++) {
+            Expiry expiry = log.entryAt(index).expiry();
+            if (expiry != null) {
+                expired(expiry, index, log);
+            }
+        }
         if (hasForgotten) {
             return;
         }
@@ -108,13 +143,33 @@ final class History {
             confirmed.add(log.hashAt(index));
             confirmedEntries.add(entry);
             confirmedIn.add(term);
-            if (entry.eventId() > 0 && !confirmedEvents.add(entry.eventId())) {
+            Long earlier = entry.eventId() > 0 ? confirmedEvents.put(entry.eventId(), index) : null;
+            if (earlier != null && !isForgotten(earlier)) {
                 throw violation("event %d is stored twice".formatted(entry.eventId()));
             }
+            eventsStoredAgain += earlier == null ? 0 : 1;
             if (entry.erases() > 0) {
-                erasures.putIfAbsent(entry.erases(), index);
+                erasures.merge(entry.erases(), index, Math::min);
             }
         }
+    }
+
+    /** Notes a confirmed order. It takes no list of voters, no start of a term and no order. */
+    private void expired(Expiry expiry, long order, SimulatedLog log) {
+        for (long index : expiry.indexes()) {
+            SimulatedEntry entry = log.entryAt(index);
+            if (entry.eventId() > 0 && entry.erases() == 0 && entry.expiry() == null) {
+                expiries.putIfAbsent(new LogPoint(entry.term(), index), order);
+                if (!hasForgotten) {
+                    erasures.merge(index, order, Math::min);
+                }
+            }
+        }
+    }
+
+    /** Notes a run that a replica has got from another one. */
+    void taken(SimulatedRun run) {
+        runsCut += run.isCut() ? 1 : 0;
     }
 
     /** Notes a message of a node with this watermark: it has no content known to be erased. */
@@ -129,8 +184,10 @@ final class History {
     private void sent(long previous, List<ReplicaLog.Entry> entries, long watermark) {
         long index = previous;
         for (ReplicaLog.Entry entry : entries) {
-            index++;
-            if (!((SimulatedEntry) entry).isHusk()
+            index += entry.span();
+            if (entry instanceof SimulatedRun) {
+                runsSent++;
+            } else if (!((SimulatedEntry) entry).isHusk()
                     && erasures.getOrDefault(index, Long.MAX_VALUE) <= watermark
                     && !hasForgotten) {
                 throw violation("entry %d is sent with erased content".formatted(index));
@@ -155,10 +212,32 @@ final class History {
                 throw violation("the erased content of entry %d is on a disk".formatted(index));
             }
         });
+        expiries.forEach((point, order) -> {
+            if (order <= watermark && !disk.get((int) point.index() - 1).isGone()) {
+                throw violation("expired entry %d is on a disk".formatted(point.index()));
+            }
+        });
+        requireUnchanged(log, watermark);
         for (long index = 1; index <= watermark; index++) {
             boolean isGone = !log.shows(index) || disk.get((int) index - 1).isHusk();
             if (isGone && !erasures.containsKey(index)) {
                 throw violation("the content of entry %d is gone".formatted(index));
+            }
+        }
+    }
+
+    /**
+     * Requires each entry up to a watermark to be as it was confirmed, unless an order names it.
+     */
+    void requireUnchanged(SimulatedLog log, long watermark) {
+        for (long index = 1; index <= watermark && !hasForgotten; index++) {
+            SimulatedEntry entry = log.entryAt(index);
+            SimulatedEntry original = confirmedEntries.get((int) index - 1);
+            if (!Objects.equals(entry.configuration(), original.configuration())) {
+                throw violation("the list of voters in entry %d is lost".formatted(index));
+            }
+            if (!erasures.containsKey(index) && !entry.equals(original)) {
+                throw violation("entry %d has changed without an order".formatted(index));
             }
         }
     }
@@ -179,8 +258,8 @@ final class History {
         if (hasForgotten) {
             return;
         }
-        Long other = acknowledged.putIfAbsent(eventId, index);
-        if (other != null && other != index) {
+        Long other = acknowledged.put(eventId, index);
+        if (other != null && other != index && !isForgotten(Math.min(other, index))) {
             throw violation(
                     "event %d was told to be at %d and at %d".formatted(eventId, other, index));
         }
@@ -214,6 +293,19 @@ final class History {
 
     int acknowledgedEvents() {
         return acknowledged.size();
+    }
+
+    int runsSent() {
+        return runsSent;
+    }
+
+    int runsCut() {
+        return runsCut;
+    }
+
+    /** Events that were stored once more after their id had been forgotten. */
+    int eventsStoredAgain() {
+        return eventsStoredAgain;
     }
 
     int leaderships() {

@@ -28,8 +28,8 @@ final class OldCopies {
     private final Clients clients;
     private final VirtualTime time;
 
-    /** Events that each node knew to be confirmed when it was started last. */
-    private final Map<SimulatedNode, List<Integer>> known = new HashMap<>();
+    /** Entries that each node knew to be confirmed when it was started last. */
+    private final Map<SimulatedNode, List<SimulatedEntry>> known = new HashMap<>();
 
     /** Replicas that have settled down. */
     OldCopies(
@@ -72,7 +72,7 @@ final class OldCopies {
             if (copy != null) {
                 node.setBack(copy);
             }
-            known.put(node, node.eventsKnownToBeConfirmed());
+            known.put(node, node.entriesKnownToBeConfirmed());
         }
         Collections.shuffle(stopped, random);
         for (SimulatedNode node : stopped) {
@@ -91,26 +91,36 @@ final class OldCopies {
         for (SimulatedNode node : nodes) {
             PartitionReplica replica = Objects.requireNonNull(node.replica);
             long from = replica.divergedFrom();
-            for (int event : known.getOrDefault(node, List.of())) {
-                long index = node.log.indexOf(event);
-                if (index == 0) {
+            long index = 0;
+            for (SimulatedEntry entry : known.getOrDefault(node, List.of())) {
+                index++;
+                if (!entry.hasSequence()) {
+                    continue;
+                }
+                if (!has(node, index, entry)) {
                     throw History.violation(
-                            "%s has dropped event %d, which was confirmed"
-                                    .formatted(node.member, event));
+                            "%s has dropped entry %d, which was confirmed"
+                                    .formatted(node.member, index));
                 }
                 for (SimulatedNode other : nodes) {
                     boolean isTold =
                             (from > 0 && index >= from)
                                     || Objects.requireNonNull(other.replica).divergedFrom() > 0;
-                    if (!isTold && other.log.indexOf(event) != index) {
+                    if (!isTold && !has(other, index, entry)) {
                         throw History.violation(
-                                "%s lacks event %d, which %s has, and nobody says so"
-                                        .formatted(other.member, event, node.member));
+                                "%s lacks entry %d, which %s has, and nobody says so"
+                                        .formatted(other.member, index, node.member));
                     }
                 }
             }
         }
         requireProgress();
+    }
+
+    /** Whether a node has this entry, or what an order has left of it. */
+    private static boolean has(SimulatedNode node, long index, SimulatedEntry entry) {
+        return node.log.indexOf(entry.eventId()) == index
+                || (index <= node.log.size() && node.log.entryAt(index).digest() == entry.digest());
     }
 
     /** Requires progress if enough nodes agree. */

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Entries of a log whose content is still there, though an order behind them erases it. */
+/** Entries of a log that are still as they were, though an order behind them names them. */
 final class PendingErasures {
     /** Index of the first order, by that of the entry. */
     private final NavigableMap<Long, Long> orders = new TreeMap<>();
@@ -44,7 +44,13 @@ final class PendingErasures {
         return order != null && order <= Math.max(confirmed, inherited);
     }
 
-    /** Entries before {@code end} that are to be husks, as their orders are confirmed (X3). */
+    /** Whether a confirmed order names this entry (X3). */
+    boolean isConfirmed(long index) {
+        Long order = orders.get(index);
+        return order != null && order <= confirmed;
+    }
+
+    /** Entries before {@code end} that are to be rewritten, as their orders are confirmed (X3). */
     List<Long> confirmedIn(long first, long end) {
         return orders.isEmpty() || orders.lastKey() < first
                 ? List.of()
@@ -54,7 +60,7 @@ final class PendingErasures {
                         .toList();
     }
 
-    /** Forgets an entry that has lost its content. */
+    /** Forgets an entry that has been rewritten. */
     void done(long index) {
         orders.remove(index);
     }

@@ -35,6 +35,12 @@ final class SimulatedLog implements ReplicaLog {
     private List<SimulatedEntry> durable;
     private final PendingErasures erasures = new PendingErasures();
 
+    /** Entries that are to be gone. Until then they are erased like others. */
+    private final PendingErasures expiries = new PendingErasures();
+
+    private long lastGoneIndex;
+    private int events;
+
     /** Entries that the disk has room for. */
     int room = PLENTY;
 
@@ -60,23 +66,51 @@ final class SimulatedLog implements ReplicaLog {
         if (entry.configuration() != null) {
             configurationIndexes.addLast((long) entries.size());
         }
-        if (entry.eventId() > 0
-                && indexByEvent.put(entry.eventId(), (long) entries.size()) != null) {
+        Long earlier = entry.eventId() > 0 ? indexByEvent.put(entry.eventId(), size()) : null;
+        if (earlier != null && !history.isForgotten(new LogPoint(termAt(earlier), earlier))) {
             throw History.violation("event %d is twice in a log".formatted(entry.eventId()));
+        }
+        events += entry.hasSequence() ? 1 : 0;
+        if (entry.isGone()) {
+            lastGoneIndex = size();
+        }
+        if (entry.expiry() != null) {
+            addPending(entry.expiry());
         }
         if (entry.erases() > 0 && !entryAt(entry.erases()).isHusk()) {
             erasures.add(entry.erases(), entries.size());
         }
     }
 
+    private void addPending(Expiry expiry) {
+        for (long index : expiry.indexes()) {
+            if (entryAt(index).mayExpire()) {
+                expiries.add(index, size());
+                if (!entryAt(index).isHusk()) {
+                    erasures.add(index, size());
+                }
+            }
+        }
+    }
+
     private void removeLast() {
+        if (entries.getLast().isGone()) {
+            throw History.violation("entry %d was gone, and is replaced".formatted(size()));
+        }
         if (!configurationIndexes.isEmpty() && configurationIndexes.getLast() == entries.size()) {
             configurationIndexes.removeLast();
         }
         SimulatedEntry last = entries.removeLast();
         indexByEvent.remove(last.eventId());
         hashes.removeLast();
+        events -= last.hasSequence() ? 1 : 0;
         erasures.cut(entries.size(), last.erases());
+        if (last.expiry() != null) {
+            for (long index : last.expiry().indexes()) {
+                erasures.cut(entries.size(), index);
+                expiries.cut(entries.size(), index);
+            }
+        }
     }
 
     @Override
@@ -84,6 +118,11 @@ final class SimulatedLog implements ReplicaLog {
         return entries.isEmpty()
                 ? new LogPoint(0, 0)
                 : new LogPoint(entries.getLast().term(), entries.size());
+    }
+
+    @Override
+    public long lastGoneIndex() {
+        return lastGoneIndex;
     }
 
     @Override
@@ -111,31 +150,68 @@ final class SimulatedLog implements ReplicaLog {
         if (!isAtHand(index)) {
             throw History.violation("entry %d is read before it is found".formatted(index));
         }
-        int first = (int) index - 1;
-        int end = Math.min(entries.size(), first + ENTRIES_IN_A_MESSAGE);
-        if (first >= end) {
-            return List.of();
-        }
-        List<Entry> found = new ArrayList<>(entries.subList(first, end));
-        for (long erased : erasures.confirmedIn(index, end + 1L)) { // X2
-            found.set((int) (erased - index), entryAt(erased).husk());
+        List<Entry> found = new ArrayList<>();
+        long next = index;
+        while (next <= size() && found.size() < ENTRIES_IN_A_MESSAGE) {
+            found.add(toSend(next));
+            next += found.getLast().span();
         }
         return found;
     }
 
+    /** First index of the run around this one; the index itself if there is none. */
+    long runStartOf(long index) {
+        long first = index;
+        while (entryAt(first).form() == SimulatedEntry.Form.IN_RUN) {
+            first--;
+        }
+        return first;
+    }
+
+    /** The entry of a message that begins at this index. */
+    Entry toSend(long index) {
+        SimulatedEntry entry = entryAt(index);
+        if (!entry.isGone()) {
+            return erasures.isConfirmed(index) ? entry.husk() : entry; // X2
+        }
+        int end = (int) index;
+        while (end < entries.size() && entries.get(end).form() == SimulatedEntry.Form.IN_RUN) {
+            end++;
+        }
+        return new SimulatedRun(entries.subList((int) index - 1, end), /* isCut= */ false);
+    }
+
     @Override
-    public int write(long index, List<Entry> written) {
+    public int write(long index, List<Entry> offered) {
+        List<Entry> written = offered.subList(0, Math.min(room, offered.size()));
         List<SimulatedEntry> added = new ArrayList<>();
-        written.stream().limit(room).forEach(entry -> added.add((SimulatedEntry) entry));
+        for (Entry entry : written) {
+            if (entry instanceof SimulatedRun run) {
+                history.taken(run);
+                added.add(run.parts().getFirst().gone(/* startsRun= */ true));
+                added.addAll(run.parts().subList(1, run.parts().size()));
+            } else {
+                added.add((SimulatedEntry) entry);
+            }
+        }
         if (!added.isEmpty()) {
             put(index, added);
         }
-        return added.size();
+        return written.size();
     }
 
     /** Puts entries at an index and drops all that was there or after. */
     private void put(long index, List<SimulatedEntry> added) {
-        room -= room == PLENTY ? 0 : added.size();
+        if (index <= size() && termAt(index) == added.getFirst().term()) { // A4, X4
+            throw History.violation("entry %d is there, and is written again".formatted(index));
+        }
+        if (room != PLENTY) {
+            room -=
+                    (int)
+                            added.stream()
+                                    .filter(entry -> entry.form() != SimulatedEntry.Form.IN_RUN)
+                                    .count();
+        }
         while (entries.size() >= index) {
             removeLast();
         }
@@ -150,24 +226,51 @@ final class SimulatedLog implements ReplicaLog {
 
     /** Adds an event that is an order to erase the one at an index, unless that is 0. */
     long append(long term, int eventId, long erases) {
-        put(entries.size() + 1L, List.of(new SimulatedEntry(term, eventId, null, erases)));
+        return append(new SimulatedEntry(term, eventId, null, erases, /* expiry= */ null));
+    }
+
+    /** Adds an event that is an order by which others expire. */
+    long append(long term, int eventId, Expiry expiry) {
+        return append(new SimulatedEntry(term, eventId, null, /* erases= */ 0, expiry));
+    }
+
+    private long append(SimulatedEntry entry) {
+        put(entries.size() + 1L, List.of(entry));
         return entries.size();
     }
 
     /** Begins a process that knows from the disk how much is confirmed. */
     void start(long watermark) {
         erasures.start(watermark, entries.size());
+        expiries.start(watermark, entries.size());
     }
 
     /** Replaces the files up to this entry by such without erased content. */
     void rewrite(long last) {
         for (long index : erasures.confirmedIn(1, last + 1)) {
-            SimulatedEntry husk = entryAt(index).husk();
-            history.written(index, husk, hashAt(index - 1));
-            entries.set((int) index - 1, husk);
-            durable.set((int) index - 1, husk);
-            erasures.done(index);
+            replace(index, entryAt(index).husk());
         }
+    }
+
+    /** Replaces the file with these entries by one with runs for what has expired (X5). */
+    void makeRuns(long first, long last) {
+        for (long index : expiries.confirmedIn(first, last + 1)) {
+            indexByEvent.remove(entryAt(index).eventId(), index);
+            boolean startsRun = index == first || !entryAt(index - 1).isGone();
+            replace(index, entryAt(index).gone(startsRun));
+            if (index < last && entryAt(index + 1).isGone()) {
+                replace(index + 1, entryAt(index + 1).gone(/* startsRun= */ false));
+            }
+            lastGoneIndex = Math.max(lastGoneIndex, index);
+            expiries.done(index);
+        }
+    }
+
+    private void replace(long index, SimulatedEntry rest) {
+        history.written(index, rest, hashAt(index - 1));
+        entries.set((int) index - 1, rest);
+        durable.set((int) index - 1, rest);
+        erasures.done(index);
     }
 
     /** Whether readers get the event at this index with its content. */
@@ -211,6 +314,7 @@ final class SimulatedLog implements ReplicaLog {
     public void confirm(long index) {
         confirmed.accept(index);
         erasures.confirm(index);
+        expiries.confirm(index);
     }
 
     /** Number of unsynced changes. */
@@ -260,13 +364,13 @@ final class SimulatedLog implements ReplicaLog {
         return entries.get((int) index - 1);
     }
 
-    /** Index of an event, or 0. */
+    /** Index of an event; 0 if there is none with this id, or it is gone. */
     long indexOf(int eventId) {
         return indexByEvent.getOrDefault(eventId, 0L);
     }
 
-    /** Number of events. */
+    /** Number of events, with those that are gone. */
     int events() {
-        return indexByEvent.size();
+        return events;
     }
 }

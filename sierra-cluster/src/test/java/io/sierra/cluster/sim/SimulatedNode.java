@@ -89,6 +89,7 @@ final class SimulatedNode implements ReplicaActions {
         watermark = notedWatermark;
         log.start(watermark);
         history.requireHidden(log, highestWatermark);
+        history.requireUnchanged(log, watermark);
         replica =
                 new PartitionReplica(
                         member,
@@ -123,6 +124,11 @@ final class SimulatedNode implements ReplicaActions {
         notedWatermark = Math.min(notedWatermark, log.size());
     }
 
+    /** Lets the next start know no more than this to be confirmed: a disk may know too little. */
+    void lowerNotedWatermark(long index) {
+        notedWatermark = Math.min(notedWatermark, index);
+    }
+
     /** Replaces the disk by an empty one. */
     void loseDisk(long newIncarnation) {
         replica = null;
@@ -150,12 +156,10 @@ final class SimulatedNode implements ReplicaActions {
         log = new SimulatedLog(history, copy.entries, this::onConfirmed);
     }
 
-    /** Events that its disk knows to be confirmed. */
-    List<Integer> eventsKnownToBeConfirmed() {
-        return LongStream.rangeClosed(1, notedWatermark)
-                .mapToObj(index -> log.entryAt(index).eventId())
-                .filter(event -> event > 0)
-                .toList();
+    /** Entries that its disk knows to be confirmed, from the first one on. */
+    List<SimulatedEntry> entriesKnownToBeConfirmed() {
+        long last = Math.max(notedWatermark, log.lastGoneIndex());
+        return LongStream.rangeClosed(1, last).mapToObj(log::entryAt).toList();
     }
 
     /** Makes all later syncs fail. */
@@ -228,6 +232,14 @@ final class SimulatedNode implements ReplicaActions {
         }
     }
 
+    /** Makes runs of what has expired in a part of the log, mostly a recent one. */
+    void makeSomeRuns() {
+        if (isUp() && !hasFailedDisk) {
+            long first = Math.max(1, log.size() - random.nextInt(random.nextBoolean() ? 30 : 300));
+            log.makeRuns(first, first + random.nextInt(100));
+        }
+    }
+
     @Override
     public void send(Member to, Message message) {
         history.sent(message, watermark);
@@ -278,7 +290,11 @@ final class SimulatedNode implements ReplicaActions {
             answers.add(new Answer(request, log.size(), leader.nextRound(), /* stored= */ false));
         } else if (log.room > 0) { // else for the next leader
             long erases = log.indexOf(request.erasedEvent());
-            long index = log.append(leader.term(), request.eventId(), erases);
+            Expiry expiry = request.expiryIn(log.size());
+            long index =
+                    expiry == null
+                            ? log.append(leader.term(), request.eventId(), erases)
+                            : log.append(leader.term(), request.eventId(), expiry);
             answers.add(new Answer(request, index, 0, /* stored= */ true));
             leader.onAppended(nowMillis);
         }

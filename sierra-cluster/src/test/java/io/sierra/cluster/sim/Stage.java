@@ -180,6 +180,18 @@ final class Stage implements SimulatedNode.Network {
         leader.settle(now);
     }
 
+    /** A leader adds an order by which all events from one to another expire. */
+    void expire(SimulatedNode leader, int eventId, int firstEvent, int lastEvent) {
+        Expiry expiry =
+                new Expiry(
+                        leader.log.indexOf(firstEvent),
+                        leader.log.indexOf(lastEvent),
+                        /* spared= */ 0);
+        leader.log.append(leader.replica.term(), eventId, expiry);
+        leader.replica.onAppended(now);
+        leader.settle(now);
+    }
+
     void crash(SimulatedNode node) {
         node.crash();
         node.start(now);
