@@ -26,6 +26,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.DamageListener;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.DurationCounts;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
@@ -58,10 +59,10 @@ public final class LocalNode implements Node {
 
     private final Subscriptions subscriptions;
     private final Writers writers;
-    private volatile @Nullable Scrubber scrubber;
+    @Published private volatile @Nullable Scrubber scrubber;
 
     /** Layout that the store gets when it is closed; null if it keeps its own. */
-    private volatile Hello.@Nullable Layout nextLayout;
+    @Published private volatile Hello.@Nullable Layout nextLayout;
 
     private LocalNode(NodeOptions options, EventStore store, Device device, long recoveryMillis)
             throws IOException {

@@ -9,6 +9,7 @@ import io.sierra.storage.check.Finding.Kind;
 import io.sierra.storage.check.Finding.Loss;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -54,7 +55,7 @@ final class Scrubber {
     private final BlockingQueue<Suspect> waiting = new LinkedBlockingQueue<>();
     private final CountDownLatch closing = new CountDownLatch(1);
     private final Thread thread;
-    private volatile ScrubStatus status;
+    @Published private volatile ScrubStatus status;
 
     /** A frame that is not as it was written. */
     private record Suspect(int bucketId, long frameLocation) {

@@ -9,7 +9,8 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,7 +71,7 @@ public final class FormerReplicas {
         long first = Math.max(followed.get(partitionId), bucket.nextErasure(partitionId));
         // Files must not change before the store lists the feature, of which other nodes tell.
         boolean mayFollow = store.features().contains(Features.ERASURES);
-        AtomicBoolean isAny = new AtomicBoolean();
+        List<Long> skipped = new ArrayList<>();
         var _ =
                 reader.scanStream(
                         Erasure.STREAM,
@@ -81,11 +82,12 @@ public final class FormerReplicas {
                         event -> {
                             if (mayFollow) {
                                 follow(event, bucket);
+                            } else {
+                                skipped.add(event.streamVersion());
                             }
-                            isAny.set(true);
                             return mayFollow;
                         });
-        if (isAny.get() && !mayFollow) {
+        if (!skipped.isEmpty()) {
             throw new IOException("it has not heard of the first order yet");
         }
     }

@@ -5,6 +5,7 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
+import io.sierra.storage.concurrent.Published;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -24,12 +25,9 @@ public final class KnownPartitions {
      */
     private static final long NEWS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private volatile Member self;
+    @Published private volatile Member self;
     private final PartitionTable table;
-    private final AtomicReferenceArray<@Nullable PartitionMetadata> metadata;
-
-    /** Times at which {@link #metadata} came or was repeated, by partition id. */
-    private final AtomicLongArray toldNanos;
+    private final AtomicReferenceArray<@Nullable Heard> heard;
 
     /** Exclusive ends of what is confirmed, as other nodes have told; they never fall. */
     private final AtomicLongArray ends;
@@ -37,12 +35,24 @@ public final class KnownPartitions {
     /** Nodes that have gone, as 1 by node index: their partitions have no leader. */
     private final AtomicIntegerArray gone;
 
+    /** Newest metadata of a partition, and the time at which its leader was last heard. */
+    private record Heard(PartitionMetadata metadata, long nanos) {
+        Heard with(PartitionMetadata told, long nowNanos) {
+            if (told.term() < metadata.term()) {
+                return this;
+            }
+            boolean isNewer =
+                    told.term() > metadata.term()
+                            || told.confirmedIndex() >= metadata.confirmedIndex();
+            return new Heard(isNewer ? told : metadata, nowNanos);
+        }
+    }
+
     /** Begins with what the table says. */
     public KnownPartitions(Member self, PartitionTable table, int partitionCount) {
         this.self = self;
         this.table = table;
-        this.metadata = new AtomicReferenceArray<>(partitionCount);
-        this.toldNanos = new AtomicLongArray(partitionCount);
+        this.heard = new AtomicReferenceArray<>(partitionCount);
         this.ends = new AtomicLongArray(partitionCount);
         this.gone = new AtomicIntegerArray(Terms.MAX_NODES);
     }
@@ -58,7 +68,7 @@ public final class KnownPartitions {
      */
     public boolean isHere(int partitionId) {
         PartitionView view = table.viewOf(partitionId);
-        PartitionMetadata told = metadata.get(partitionId);
+        PartitionMetadata told = metadataOf(partitionId);
         long toldIndex = told == null ? 0 : told.configurationIndex();
         if (view.conflict() != null) {
             return false;
@@ -73,9 +83,7 @@ public final class KnownPartitions {
     }
 
     public boolean isKnown(int partitionId) {
-        return metadata.get(partitionId) != null
-                || isHere(partitionId)
-                || isInConflict(partitionId);
+        return metadataOf(partitionId) != null || isHere(partitionId) || isInConflict(partitionId);
     }
 
     /** Whether this node has confirmed events that the others have gone on without. */
@@ -85,7 +93,7 @@ public final class KnownPartitions {
 
     /** Index of the node that leads a partition, or {@link PartitionTable#NOBODY}. */
     public int leaderOf(int partitionId) {
-        PartitionMetadata told = metadata.get(partitionId);
+        PartitionMetadata told = metadataOf(partitionId);
         int leader = table.leaderOf(partitionId);
         if (told == null
                 || leader == self.node()
@@ -105,16 +113,15 @@ public final class KnownPartitions {
             Member leader = view.leader();
             return leader == null ? PartitionTable.NOBODY : leader.node();
         }
-        boolean isTold =
-                metadata.get(partitionId) != null
-                        && System.nanoTime() - toldNanos.get(partitionId) < NEWS_NANOS;
+        Heard last = heard.get(partitionId);
+        boolean isTold = last != null && System.nanoTime() - last.nanos < NEWS_NANOS;
         return isTold ? leaderOf(partitionId) : PartitionTable.NOBODY;
     }
 
     /** State of a partition as seen here, or by its leader if this node has no part in it. */
     public PartitionView viewOf(int partitionId) {
         PartitionView view = table.viewOf(partitionId);
-        PartitionMetadata told = metadata.get(partitionId);
+        PartitionMetadata told = metadataOf(partitionId);
         if (told == null || isHere(partitionId)) {
             return view;
         }
@@ -175,22 +182,15 @@ public final class KnownPartitions {
     boolean onMetadata(PartitionMetadata told) {
         int partitionId = told.partitionId();
         int before = leaderOf(partitionId);
-        PartitionMetadata latest =
-                metadata.accumulateAndGet(
-                        partitionId,
-                        told,
-                        (known, next) -> known == null || isNewer(next, known) ? next : known);
-        if (latest != null && latest.term() == told.term()) {
-            toldNanos.set(partitionId, System.nanoTime());
-        }
+        long now = System.nanoTime();
+        heard.updateAndGet(
+                partitionId, last -> last == null ? new Heard(told, now) : last.with(told, now));
         return leaderOf(partitionId) != before;
     }
 
-    private static boolean isNewer(@Nullable PartitionMetadata next, PartitionMetadata known) {
-        return next != null
-                && (next.term() > known.term()
-                        || (next.term() == known.term()
-                                && next.confirmedIndex() >= known.confirmedIndex()));
+    private @Nullable PartitionMetadata metadataOf(int partitionId) {
+        Heard last = heard.get(partitionId);
+        return last == null ? null : last.metadata;
     }
 
     /** Whether the replica here takes itself for a voter, and is none. */

@@ -6,6 +6,7 @@ import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.Sender;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -33,7 +34,7 @@ final class MetadataBroadcast {
 
     private final long[] toldEnds;
 
-    private volatile boolean hasListeners;
+    @Published private volatile boolean hasListeners;
 
     MetadataBroadcast(
             int ownNode,

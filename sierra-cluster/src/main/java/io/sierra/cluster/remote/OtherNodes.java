@@ -6,6 +6,7 @@ import io.sierra.cluster.membership.Releases;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.Sender;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -62,7 +63,7 @@ final class OtherNodes implements AutoCloseable {
     /** Time until which a node is asked last, by {@link System#nanoTime}. */
     private final Map<Integer, Long> distrustedUntil = new ConcurrentHashMap<>();
 
-    private volatile boolean closed;
+    @Published private volatile boolean closed;
 
     private record Open(int node, CompletableFuture<Answer> answer) {}
 

@@ -62,8 +62,10 @@ final class ReadService implements AutoCloseable {
     /** Threads of questions whose answers wait for other nodes, and must not hold up reads. */
     private final ExecutorService waiting = Executors.newVirtualThreadPerTaskExecutor();
 
-    private volatile ErasuresHere erasures;
-    private volatile ShowHere show = (_, _) -> {};
+    /** Set before the transport starts its threads, as {@link #show} is. */
+    private ErasuresHere erasures;
+
+    private ShowHere show = (_, _) -> {};
 
     /**
      * Answers from this store.

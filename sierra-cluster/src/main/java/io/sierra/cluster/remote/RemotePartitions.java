@@ -10,6 +10,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,7 +43,7 @@ public final class RemotePartitions implements AutoCloseable {
     private final OtherNodes others;
     private final ReadService service;
     private final ClusterReader reader;
-    private volatile Listener listener = new Listener() {};
+    @Published private volatile Listener listener = new Listener() {};
 
     /** Listener for metadata of other nodes. Called by threads that must not wait. */
     public interface Listener {

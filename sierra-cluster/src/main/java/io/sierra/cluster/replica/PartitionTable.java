@@ -1,6 +1,7 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.partition.Member;
+import io.sierra.storage.concurrent.Published;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntConsumer;
@@ -13,7 +14,7 @@ public final class PartitionTable {
 
     private final AtomicIntegerArray leaders;
     private final AtomicReferenceArray<PartitionView> views;
-    private volatile IntConsumer onLeaderChanged = _ -> {};
+    @Published private volatile IntConsumer onLeaderChanged = _ -> {};
 
     /** Creates a table of so many partitions, of which nothing is known. */
     public PartitionTable(int partitionCount) {

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.concurrent.Published;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ public final class Replicas {
 
     private final Partitioning partitioning;
     private final List<Bucket> buckets;
-    private volatile Member self;
+    @Published private volatile Member self;
     private final List<ReplicaAgent> agents = new ArrayList<>();
     private final List<ReplicaAgent> agentsByBucket = new ArrayList<>();
 

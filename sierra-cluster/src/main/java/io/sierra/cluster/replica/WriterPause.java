@@ -46,8 +46,8 @@ public final class WriterPause {
         end.countDown();
     }
 
-    /** Sets the number of threads that have to pause. */
-    synchronized void begin(int threads) {
+    /** Sets the number of threads that have to pause, before any of them is handed the pause. */
+    void begin(int threads) {
         moving = threads;
         unsure = threads;
     }

@@ -1,6 +1,7 @@
 package io.sierra.cluster.routing;
 
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.concurrent.Published;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -55,7 +56,7 @@ final class AppendQueue {
     private boolean closed;
 
     /** Whether {@link #onTick} has something to do. */
-    private volatile boolean needsTicks;
+    @Published private volatile boolean needsTicks;
 
     /**
      * Creates an empty queue.

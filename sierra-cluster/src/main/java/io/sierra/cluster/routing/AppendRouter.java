@@ -7,6 +7,7 @@ import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import io.sierra.storage.concurrent.Published;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -52,9 +53,9 @@ public final class AppendRouter implements AutoCloseable {
     private final Map<ClientAppend, AppendResult> unseen = new ConcurrentHashMap<>();
 
     /** Whether there may be a queue that needs ticks. */
-    private volatile boolean needsTicks;
+    @Published private volatile boolean needsTicks;
 
-    private volatile boolean closed;
+    @Published private volatile boolean closed;
 
     /**
      * Creates the router of a node.

@@ -2,6 +2,7 @@ package io.sierra.cluster.transport;
 
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.transport.PeerLink.Hello;
+import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,7 +32,7 @@ public final class JGroupsTransport implements PeerTransport {
 
     private final ClusterOptions options;
     private Hello hello = Hello.NONE;
-    private volatile @Nullable Started started;
+    @Published private volatile @Nullable Started started;
 
     private record Started(PeerNames names, JChannel channel, Peers peers) {}
 

@@ -2,6 +2,7 @@ package io.sierra.cluster.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashSet;
@@ -31,10 +32,10 @@ final class LinkTcp extends BasicTCP {
 
     private static final long GRACE_MILLIS = 1_000;
 
-    private volatile Consumer<Address> onBroken = _ -> {};
+    @Published private volatile Consumer<Address> onBroken = _ -> {};
 
     /** Server of the connections; null before {@link #start}. */
-    private volatile @Nullable LinkServer server;
+    @Published private volatile @Nullable LinkServer server;
 
     LinkTcp() {
         message_processing_policy = null; // a name would take precedence over the object

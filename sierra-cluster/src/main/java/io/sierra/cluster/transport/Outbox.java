@@ -1,5 +1,6 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.storage.concurrent.Published;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -19,7 +20,7 @@ final class Outbox {
     private final MpscUnboundedAtomicArrayQueue<byte[]> queue =
             new MpscUnboundedAtomicArrayQueue<>(CHUNK);
     private final AtomicLong bytes = new AtomicLong();
-    private volatile @Nullable Thread sleeper;
+    @Published private volatile @Nullable Thread sleeper;
 
     /**
      * Adds a message; false if there are too many. One that is too long by itself may wait alone.

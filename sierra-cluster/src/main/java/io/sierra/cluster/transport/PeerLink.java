@@ -1,5 +1,6 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.storage.concurrent.Published;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -68,17 +69,17 @@ final class PeerLink {
     private final FrameWriter writer;
     private final FrameReader reader = new FrameReader(new Incoming());
     private final Thread sender;
-    private volatile boolean finishing;
-    private volatile boolean closed;
+    @Published private volatile boolean finishing;
+    @Published private volatile boolean closed;
 
     /** Number of the last hello that came from the other side. */
-    private volatile int received;
+    @Published private volatile int received;
 
     /** Number of the last hello that the other side has got. */
-    private volatile int heard;
+    @Published private volatile int heard;
 
-    private volatile boolean helloDue = true;
-    private volatile boolean answerDue;
+    @Published private volatile boolean helloDue = true;
+    @Published private volatile boolean answerDue;
     private long lastHelloNanos;
     private boolean complained;
 

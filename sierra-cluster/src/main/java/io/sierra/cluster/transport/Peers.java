@@ -3,6 +3,7 @@ package io.sierra.cluster.transport;
 import static io.sierra.cluster.partition.Terms.MAX_NODES;
 
 import io.sierra.cluster.transport.PeerLink.Hello;
+import io.sierra.storage.concurrent.Published;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,7 +40,7 @@ final class Peers implements Receiver, PeerLink.Owner {
     /** Processes that count, by node; null if it is not up. */
     private final AtomicReferenceArray<PeerLink> present;
 
-    private volatile Hello hello;
+    @Published private volatile Hello hello;
     private boolean closed;
 
     Peers(PeerId self, Hello hello, JChannel channel, PeerTransport.Listener listener) {

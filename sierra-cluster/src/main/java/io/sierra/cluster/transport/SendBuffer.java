@@ -1,5 +1,6 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.storage.concurrent.Published;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -23,9 +24,9 @@ final class SendBuffer {
     /** Time after so much for which it may still be unread. */
     static final long CALM_NANOS = 2 * MAX_SILENCE_NANOS;
 
-    private volatile long heardNanos;
-    private volatile long lastMuchNanos;
-    private volatile int unheardBytes;
+    @Published private volatile long heardNanos;
+    @Published private volatile long lastMuchNanos;
+    @Published private volatile int unheardBytes;
 
     /** Creates the state of a connection on which nothing was heard yet. */
     SendBuffer(long nowNanos) {

@@ -17,7 +17,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +32,9 @@ final class ClusterErasures {
     private final FormerReplicas leftCopies;
     private final IntFunction<CompletableFuture<Long>> latestEnd;
     private final IntFunction<@Nullable String> stall;
-    private final AtomicBoolean isFollowing = new AtomicBoolean();
+
+    /** Last thread that has asked others; belongs to the caller of {@link #followLeftCopies}. */
+    private @Nullable Thread following;
 
     /**
      * Answers for this store from now on.
@@ -54,17 +55,14 @@ final class ClusterErasures {
         remote.answerErasuresBy(this::here);
     }
 
-    /** Asks others for the erasures of partitions that have left this node. Never blocks. */
+    /**
+     * Asks others for the erasures of partitions that have left this node. Never blocks; one thread
+     * only.
+     */
     void followLeftCopies() {
-        if (store.features().contains(Features.ERASURES)
-                && isFollowing.compareAndSet(false, true)) {
-            Thread.startVirtualThread(() -> {
-                try {
-                    leftCopies.followErasures();
-                } finally {
-                    isFollowing.set(false);
-                }
-            });
+        boolean isFollowing = following != null && following.isAlive();
+        if (!isFollowing && store.features().contains(Features.ERASURES)) {
+            following = Thread.startVirtualThread(leftCopies::followErasures);
         }
     }
 

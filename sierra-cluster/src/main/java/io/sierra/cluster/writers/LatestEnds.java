@@ -36,22 +36,31 @@ final class LatestEnds {
     private final AtomicLong lastNumber;
     private final Map<Long, Question> questions = new ConcurrentHashMap<>();
 
-    /** A question that is not answered yet. */
-    private static final class Question {
-        final long number;
-        final int partitionId;
-        final long deadlineNanos;
-        final LatestEnd receiver;
-        volatile long askedNanos;
+    /**
+     * A question whose receiver has not been told yet.
+     *
+     * @param askedNanos time at which it was last asked
+     * @param isAnswered whether the end is known, and only this node's readers do not see it yet
+     */
+    private record Question(
+            long number,
+            int partitionId,
+            long deadlineNanos,
+            LatestEnd receiver,
+            long askedNanos,
+            boolean isAnswered) {
+        Question askedAt(long nanos) {
+            return new Question(number, partitionId, deadlineNanos, receiver, nanos, isAnswered);
+        }
 
-        /** Whether the end is known, and only this node's readers do not see it yet. */
-        volatile boolean isAnswered;
-
-        Question(long number, int partitionId, long deadlineNanos, LatestEnd receiver) {
-            this.number = number;
-            this.partitionId = partitionId;
-            this.deadlineNanos = deadlineNanos;
-            this.receiver = receiver;
+        Question answered() {
+            return new Question(
+                    number,
+                    partitionId,
+                    deadlineNanos,
+                    receiver,
+                    askedNanos,
+                    /* isAnswered= */ true);
         }
     }
 
@@ -84,9 +93,15 @@ final class LatestEnds {
 
     /** Finds the end, and tells the receiver once readers of this node see up to it. */
     void find(int partitionId, LatestEnd receiver) {
-        long deadline = nanoClock.getAsLong() + patienceNanos;
+        long now = nanoClock.getAsLong();
         Question question =
-                new Question(lastNumber.incrementAndGet(), partitionId, deadline, receiver);
+                new Question(
+                        lastNumber.incrementAndGet(),
+                        partitionId,
+                        now + patienceNanos,
+                        receiver,
+                        now,
+                        /* isAnswered= */ false);
         questions.put(question.number, question);
         ask(question);
     }
@@ -108,7 +123,6 @@ final class LatestEnds {
     }
 
     private void ask(Question question) {
-        question.askedNanos = nanoClock.getAsLong();
         int leader = known.leaderOf(question.partitionId);
         if (leader == ownNode) {
             replicas.findEnd(question.partitionId, end -> onEnd(question.number, end));
@@ -149,7 +163,7 @@ final class LatestEnds {
         }
         Question question = questions.get(number);
         if (question != null && !question.isAnswered) {
-            question.isAnswered = true;
+            questions.replace(number, question.answered());
             shown.whenVisible(question.partitionId, end, () -> onSeen(question, end));
         }
     }
@@ -171,7 +185,9 @@ final class LatestEnds {
                 if (questions.remove(question.number) != null) {
                     question.receiver.found(0, new Failure.NoLeader(question.partitionId));
                 }
-            } else if (nowNanos - question.askedNanos >= RETRY_NANOS) {
+            } else if (nowNanos - question.askedNanos >= RETRY_NANOS
+                    && questions.replace(
+                            question.number, question, question.askedAt(nanoClock.getAsLong()))) {
                 ask(question);
             }
         }

@@ -2,6 +2,7 @@ package io.sierra.cluster.writers;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.remote.RemotePartitions;
+import io.sierra.storage.concurrent.Published;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -20,7 +21,7 @@ final class ReadBarrier {
 
     private final RemotePartitions remote;
     private final VisibilityWaiter shown;
-    private volatile IntConsumer follower = _ -> {};
+    @Published private volatile IntConsumer follower = _ -> {};
 
     /** Answers other nodes from now on. */
     ReadBarrier(RemotePartitions remote, VisibilityWaiter shown) {

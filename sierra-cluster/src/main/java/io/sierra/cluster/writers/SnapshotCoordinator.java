@@ -7,17 +7,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -60,8 +59,10 @@ final class SnapshotCoordinator {
     private final Supplier<List<Integer>> nodes;
     private final IntFunction<CompletableFuture<Long>> latestEnd;
     private final ReentrantLock oneAtATime = new ReentrantLock();
-    private final AtomicLong lastNumber = new AtomicLong(ThreadLocalRandom.current().nextLong());
     private final Map<Long, Attempt> attempts = new ConcurrentHashMap<>();
+
+    /** Number of the last attempt; belongs to the caller whose turn it is. */
+    private long lastNumber = ThreadLocalRandom.current().nextLong();
 
     /** Last pause of this node; null if there was none. */
     private @Nullable Asked lastAsked;
@@ -77,46 +78,68 @@ final class SnapshotCoordinator {
         }
     }
 
-    /** Answers of the nodes to one attempt. */
+    /** Answers of the nodes to one attempt. Each is given once, and never changes. */
     private static final class Attempt {
-        final Set<Integer> moving;
-        final Set<Integer> unsure;
-        final long[] ends;
+        /** Partitions that each node leads, once it pauses. */
+        private final Map<Integer, CompletableFuture<List<WriterPause.Led>>> paused =
+                new HashMap<>();
+
+        private final Map<Integer, CompletableFuture<Boolean>> confirmed = new HashMap<>();
 
         /** Whether all nodes pause; false as soon as one refuses. */
-        final CompletableFuture<Boolean> standing = new CompletableFuture<>();
+        final CompletableFuture<Boolean> standing;
 
-        final CompletableFuture<Boolean> sure = new CompletableFuture<>();
+        final CompletableFuture<Boolean> sure;
 
-        Attempt(List<Integer> nodes, int partitionCount) {
-            moving = new HashSet<>(nodes);
-            unsure = new HashSet<>(nodes);
-            ends = new long[partitionCount];
-            Arrays.fill(ends, -1);
+        Attempt(List<Integer> nodes) {
+            for (int node : nodes) {
+                paused.put(node, new CompletableFuture<>());
+                confirmed.put(node, new CompletableFuture<>());
+            }
+            standing = allOf(paused.values());
+            sure = allOf(confirmed.values());
         }
 
-        synchronized void onPaused(int node, List<WriterPause.Led> led) {
-            if (moving.remove(node)) {
-                led.forEach(partition -> ends[partition.partitionId()] = partition.end());
-                if (moving.isEmpty()) {
-                    standing.complete(true);
-                }
+        private static CompletableFuture<Boolean> allOf(
+                Collection<? extends CompletableFuture<?>> answers) {
+            return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+                    .thenApply(_ -> true);
+        }
+
+        void onPaused(int node, List<WriterPause.Led> led) {
+            CompletableFuture<List<WriterPause.Led>> answer = paused.get(node);
+            if (answer != null) {
+                answer.complete(led);
             }
         }
 
-        synchronized void onSure(int node) {
-            if (unsure.remove(node) && unsure.isEmpty()) {
-                sure.complete(true);
+        void onSure(int node) {
+            CompletableFuture<Boolean> answer = confirmed.get(node);
+            if (answer != null) {
+                answer.complete(true);
             }
         }
 
         /** Nodes that have not answered in time. */
-        synchronized List<Integer> silent() {
-            return standing.isDone() ? List.of() : List.copyOf(moving);
+        List<Integer> silent() {
+            return standing.isDone()
+                    ? List.of()
+                    : paused.entrySet().stream()
+                            .filter(node -> !node.getValue().isDone())
+                            .map(Map.Entry::getKey)
+                            .toList();
         }
 
-        synchronized boolean hasAll() {
-            return Arrays.stream(ends).noneMatch(end -> end < 0);
+        /** Ends by partition id, once all nodes are sure; -1 where none of them leads. */
+        List<Long> ends(int partitionCount) {
+            long[] ends = new long[partitionCount];
+            Arrays.fill(ends, -1);
+            for (CompletableFuture<List<WriterPause.Led>> answer : paused.values()) {
+                for (WriterPause.Led led : answer.join()) {
+                    ends[led.partitionId()] = Math.max(ends[led.partitionId()], led.end());
+                }
+            }
+            return Arrays.stream(ends).boxed().toList();
         }
     }
 
@@ -163,9 +186,12 @@ final class SnapshotCoordinator {
             for (int number = 0; number < ATTEMPTS; number++) {
                 List<Integer> asked = new ArrayList<>(nodes.get());
                 asked.removeAll(silent);
-                Attempt attempt = new Attempt(asked, partitionCount);
-                if (isOfOneInstant(attempt, asked) && attempt.hasAll()) {
-                    return new Ends(Arrays.stream(attempt.ends).boxed().toList(), true);
+                Attempt attempt = new Attempt(asked);
+                if (isOfOneInstant(attempt, asked)) {
+                    List<Long> ends = attempt.ends(partitionCount);
+                    if (ends.stream().allMatch(end -> end >= 0)) {
+                        return new Ends(ends, /* areOfOneInstant= */ true);
+                    }
                 }
                 // A silent node may lead nothing: the next attempt goes on without it.
                 silent = attempt.silent();
@@ -196,7 +222,7 @@ final class SnapshotCoordinator {
 
     private boolean isOfOneInstant(Attempt attempt, List<Integer> asked)
             throws InterruptedException {
-        long number = lastNumber.incrementAndGet();
+        long number = ++lastNumber;
         attempts.put(number, attempt);
         try {
             long start = System.nanoTime();
