@@ -5,6 +5,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import io.sierra.storage.concurrent.Published;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +41,7 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
     /** An append for which the thread that has made it waits. */
     static final class Awaited extends EmbeddedAppend {
         private final Thread caller = Thread.currentThread();
-        private volatile @Nullable AppendResult result;
+        @Published private volatile @Nullable AppendResult result;
 
         Awaited(PartitionKey partitionKey, List<NewEvent> events) {
             super(partitionKey, events);

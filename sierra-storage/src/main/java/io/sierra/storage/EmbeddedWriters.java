@@ -8,6 +8,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.BucketAgent;
 import io.sierra.storage.agent.BucketAgents;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.concurrent.Threads;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ final class EmbeddedWriters {
     private @Nullable BucketAgents agents;
 
     /** The same, as soon as all their threads run. */
-    private volatile @Nullable BucketAgents running;
+    @Published private volatile @Nullable BucketAgents running;
 
     private List<Thread> threads = List.of();
     private boolean closed;

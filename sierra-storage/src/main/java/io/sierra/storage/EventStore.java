@@ -18,6 +18,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.FeatureGate;
 import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
@@ -101,9 +102,9 @@ public final class EventStore implements AutoCloseable {
     /** Not the store's monitor, which a program may hold while it waits for a bucket's thread. */
     private final Object changingFeatures = new Object();
 
-    private volatile Set<String> features;
-    private volatile KeyRule keyRule;
+    @Published private volatile Format format;
 
+    @Published
     private volatile NewFeature newFeature =
             (feature, _) -> {
                 addFeature(feature);
@@ -111,9 +112,12 @@ public final class EventStore implements AutoCloseable {
             };
 
     /** Whether a partition is out of service because it is damaged. Stays true. */
-    private volatile boolean anyDamage;
+    @Published private volatile boolean anyDamage;
 
-    private volatile DamageListener damageListener = DamageListener.NONE;
+    @Published private volatile DamageListener damageListener = DamageListener.NONE;
+
+    /** Features of the store, and the rule for keys that follows from them. */
+    private record Format(Set<String> features, KeyRule keyRule) {}
 
     /** Decision whether the store may have a feature that it lacks. */
     @FunctionalInterface
@@ -137,8 +141,7 @@ public final class EventStore implements AutoCloseable {
         this.eraseDelayMillis = options.eraseDelayMillis();
         this.partitioning = options.partitioning();
         MetaFile meta = MetaFile.openOrCreate(device, options);
-        this.features = meta.features();
-        this.keyRule = meta.keyRule();
+        this.format = new Format(meta.features(), meta.keyRule());
         this.mappings = new MappingCache(device, options.maxMappings());
         this.background = background;
         this.writers = new EmbeddedWriters(partitioning, buckets, background, clock);
@@ -420,7 +423,7 @@ public final class EventStore implements AutoCloseable {
 
     /** Features that a program has to know to work with the store, see {@link Features}. */
     public Set<String> features() {
-        return features;
+        return format.features;
     }
 
     /**
@@ -429,10 +432,9 @@ public final class EventStore implements AutoCloseable {
      */
     public void setFeatures(Set<String> changed) throws IOException {
         synchronized (changingFeatures) {
-            if (!changed.equals(features)) { // a start has to work on a full disk
+            if (!changed.equals(features())) { // a start has to work on a full disk
                 meta().with(changed).write(device);
-                features = Set.copyOf(changed);
-                keyRule = Features.keyRule(changed);
+                format = new Format(Set.copyOf(changed), Features.keyRule(changed));
             }
         }
     }
@@ -440,7 +442,7 @@ public final class EventStore implements AutoCloseable {
     /** Adds one more feature. */
     public void addFeature(String feature) throws IOException {
         synchronized (changingFeatures) {
-            Set<String> more = new TreeSet<>(features);
+            Set<String> more = new TreeSet<>(features());
             more.add(feature);
             setFeatures(more);
         }
@@ -454,7 +456,7 @@ public final class EventStore implements AutoCloseable {
     private final class Gate implements FeatureGate {
         @Override
         public boolean has(String feature) {
-            return features.contains(feature);
+            return features().contains(feature);
         }
 
         @Override
@@ -468,7 +470,7 @@ public final class EventStore implements AutoCloseable {
 
     /** Rule by which streams have their partition keys. */
     public KeyRule keyRule() {
-        return keyRule;
+        return format.keyRule;
     }
 
     /**
@@ -476,7 +478,7 @@ public final class EventStore implements AutoCloseable {
      * List)} needs. Streams with a common tag have a common key, see {@link KeyRule#TAG}.
      */
     public PartitionKey partitionKeyOf(StreamId streamId) {
-        return keyRule.keyOf(streamId);
+        return keyRule().keyOf(streamId);
     }
 
     /** Numbers of partitions and buckets. */
@@ -521,7 +523,7 @@ public final class EventStore implements AutoCloseable {
     private @Nullable Failure refusal(PartitionKey partitionKey, List<NewEvent> events) {
         for (NewEvent event : events) {
             requireFields(event);
-            String problem = keyRule.problemWith(event.streamId(), partitionKey);
+            String problem = keyRule().problemWith(event.streamId(), partitionKey);
             if (problem != null) {
                 return new Failure.InvalidArgument(problem);
             }

@@ -13,8 +13,8 @@ final class LoneCaller {
     /** Longest wait without sleep. Beside a longer one the time to wake up does not count. */
     private static final long AWAKE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private volatile long lastThreadId;
-    private volatile boolean wasQuick;
+    private long lastThreadId;
+    private boolean wasQuick;
 
     /** Returns the answer when it is there. An interrupt does not end the wait, and stays. */
     AppendResult join(EmbeddedAppend.Awaited append) {

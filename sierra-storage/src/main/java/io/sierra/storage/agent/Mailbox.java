@@ -1,6 +1,7 @@
 package io.sierra.storage.agent;
 
 import io.sierra.storage.concurrent.Counter;
+import io.sierra.storage.concurrent.Published;
 import java.lang.invoke.VarHandle;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -29,7 +30,7 @@ public final class Mailbox {
     /** Number of these. */
     private final Counter taken = new Counter();
 
-    private volatile @Nullable Thread sleeper;
+    @Published private volatile @Nullable Thread sleeper;
 
     /** Newest entry of a closed mailbox: nothing can be added to it. */
     static final class End extends MailboxEntry {}

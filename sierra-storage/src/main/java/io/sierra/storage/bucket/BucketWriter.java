@@ -87,7 +87,7 @@ final class BucketWriter implements AutoCloseable {
      * Whether the open segment has ended and the next one could not be begun. Nothing may be added
      * to the old one: the next one may be on disk with a checkpoint that does not know of it.
      */
-    @Published private volatile boolean rollingOver;
+    private boolean rollingOver;
 
     /** Reason why that failed, logged once; null unless the last attempt failed. */
     @Published private volatile @Nullable Shortage noNewSegment;

@@ -41,6 +41,8 @@ public final class DamageNotes {
     private final Map<Integer, String> damages = new TreeMap<>();
     private @Nullable Unread unread;
     private boolean saved = true;
+
+    /** Set by {@link #read} alone, before others know the notes. */
     private boolean areLost;
 
     /** Loaded only where there is damage: a start would wait for it. */
@@ -163,7 +165,7 @@ public final class DamageNotes {
     }
 
     /** Whether the file is there and cannot be parsed. */
-    public synchronized boolean areLost() {
+    public boolean areLost() {
         return areLost;
     }
 

@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.SegmentId;
@@ -16,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * {@code erased.json} of a bucket: how far erasures are carried out. Without it all of them are
- * gone through again, which finds nothing left to erase. For any thread.
+ * gone through again, which finds nothing left to erase. One task at a time changes and saves the
+ * notes; any thread reads them.
  */
 public final class EraseNotes {
     private static final Logger LOG = LoggerFactory.getLogger(EraseNotes.class);
@@ -24,8 +26,10 @@ public final class EraseNotes {
 
     private final Device device;
     private final String path;
-    private final Map<Integer, Long> carriedOut = new TreeMap<>();
-    private int examinedSegments;
+    @Published private volatile Progress progress = new Progress(Map.of(), 0);
+
+    /** See {@link #next} and {@link #examinedSegments}. */
+    private record Progress(Map<Integer, Long> carriedOut, int examinedSegments) {}
 
     /** Loaded only where something was erased: a start would wait for it. */
     private static final class Json {
@@ -55,8 +59,9 @@ public final class EraseNotes {
                 byte[] text = AtomicFile.read(device, notes.path);
                 Contents contents = Json.MAPPER.readValue(text, Contents.class);
                 if (contents.formatVersion == FORMAT_VERSION && contents.carriedOut != null) {
-                    notes.carriedOut.putAll(contents.carriedOut);
-                    notes.examinedSegments = contents.examinedSegments;
+                    notes.progress =
+                            new Progress(
+                                    new TreeMap<>(contents.carriedOut), contents.examinedSegments);
                 }
             }
         } catch (IOException e) {
@@ -77,28 +82,33 @@ public final class EraseNotes {
     }
 
     /** Number of the first order of a partition that is not carried out. */
-    synchronized long next(int partitionId) {
-        return carriedOut.getOrDefault(partitionId, 0L);
+    long next(int partitionId) {
+        return progress.carriedOut.getOrDefault(partitionId, 0L);
     }
 
     /** Notes an order, and all of the partition before it, as carried out. */
-    synchronized void onCarriedOut(int partitionId, long number) {
+    void onCarriedOut(int partitionId, long number) {
+        Progress now = progress;
+        Map<Integer, Long> carriedOut = new TreeMap<>(now.carriedOut);
         carriedOut.merge(partitionId, number + 1, Math::max);
+        progress = new Progress(carriedOut, now.examinedSegments);
     }
 
     /** Exclusive end of the segments that hold no entry outside of the logs. */
-    synchronized int examinedSegments() {
-        return examinedSegments;
+    int examinedSegments() {
+        return progress.examinedSegments;
     }
 
-    synchronized void onExamined(int segments) {
-        examinedSegments = Math.max(examinedSegments, segments);
+    void onExamined(int segments) {
+        Progress now = progress;
+        progress = new Progress(now.carriedOut, Math.max(now.examinedSegments, segments));
     }
 
-    synchronized void save() throws IOException {
+    void save() throws IOException {
+        Progress now = progress;
         byte[] json =
                 Json.MAPPER.writeValueAsBytes(
-                        new Contents(FORMAT_VERSION, carriedOut, examinedSegments));
+                        new Contents(FORMAT_VERSION, now.carriedOut, now.examinedSegments));
         AtomicFile.write(
                 device,
                 path,

@@ -69,7 +69,7 @@ final class SegmentAllocator implements AutoCloseable {
     private long fileSize;
     private final Executor background;
     private final AtomicBoolean scheduled = new AtomicBoolean();
-    private volatile long allocatedEnd;
+    @Published private volatile long allocatedEnd;
 
     /** Reason why there is no more room, null if the last attempt made some. */
     @Published private volatile @Nullable Shortage shortage;

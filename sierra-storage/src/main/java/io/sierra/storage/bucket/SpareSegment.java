@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.SegmentId;
@@ -55,7 +56,7 @@ final class SpareSegment implements AutoCloseable {
     private final Executor background;
 
     /** Changed only by the background while it is PREPARING, else only by the bucket's thread. */
-    private volatile State state = State.NONE;
+    @Published private volatile State state = State.NONE;
 
     /** File that is being prepared; like {@link #filledEnd} guarded by the lock. */
     private @Nullable DeviceFile file;
@@ -69,7 +70,7 @@ final class SpareSegment implements AutoCloseable {
     private long addedBefore;
 
     /** Offset up to which the file should be filled by now. */
-    private volatile long wantedEnd;
+    @Published private volatile long wantedEnd;
 
     /** Whether the background has been asked to fill it further, and has not yet done so. */
     private final AtomicBoolean scheduled = new AtomicBoolean();

@@ -1,5 +1,6 @@
 package io.sierra.storage.catalogue;
 
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexOptions;
@@ -51,7 +52,7 @@ final class CatalogueUpkeep implements AutoCloseable {
     private final MergeLanes lanes;
 
     /** End of the index's tables when all of their events last had files. */
-    private volatile BucketIndex.TablesEnd filed = NOTHING;
+    @Published private volatile BucketIndex.TablesEnd filed = NOTHING;
 
     /** Begins to make the files that are missing. */
     CatalogueUpkeep(

@@ -1,5 +1,6 @@
 package io.sierra.storage.catalogue;
 
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.io.AtomicFile;
@@ -41,7 +42,7 @@ final class RowFiles implements AutoCloseable {
     private final SegmentTimes times;
 
     /** Oldest first, without overlaps; null before the directory was read. */
-    private volatile @Nullable List<RowFile> files;
+    @Published private volatile @Nullable List<RowFile> files;
 
     private boolean closed;
 

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Remembers the thread that used it first, for {@code assert owner.isCurrentThread()}. */
 public final class Owner {
-    private volatile @Nullable Thread thread;
+    @Published private volatile @Nullable Thread thread;
 
     /** Whether the caller is the first thread that asked since the last {@link #handOver}. */
     public boolean isCurrentThread() {

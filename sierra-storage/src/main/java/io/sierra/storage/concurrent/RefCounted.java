@@ -10,7 +10,7 @@ public abstract class RefCounted {
     private static final AtomicIntegerFieldUpdater<RefCounted> COUNT =
             AtomicIntegerFieldUpdater.newUpdater(RefCounted.class, "references");
 
-    private volatile int references;
+    @Published private volatile int references;
 
     /**
      * Starts with this many references.

@@ -1,6 +1,7 @@
 package io.sierra.storage.erase;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -14,8 +15,8 @@ public final class Erasures {
     public static final Erasures NONE = new Erasures();
 
     private final ConcurrentMap<StreamId, ErasuresOfStream> byStream = new ConcurrentHashMap<>();
-    private volatile int count;
-    private volatile int added;
+    @Published private volatile int count;
+    @Published private volatile int added;
 
     public boolean isEmpty() {
         return count == 0;

@@ -1,5 +1,6 @@
 package io.sierra.storage.index;
 
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.MappedPages;
 import java.io.IOException;
 import java.util.Objects;
@@ -29,8 +30,8 @@ public final class BackgroundTask implements AutoCloseable {
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final ReentrantLock running = new ReentrantLock();
     private long retryMillis;
-    private volatile @Nullable String lastError;
-    private volatile boolean closed;
+    @Published private volatile @Nullable String lastError;
+    @Published private volatile boolean closed;
 
     /**
      * Creates a task that is not requested yet.

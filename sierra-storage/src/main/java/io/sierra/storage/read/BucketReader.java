@@ -3,6 +3,7 @@ package io.sierra.storage.read;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
@@ -31,7 +32,7 @@ public final class BucketReader {
     private final IntFunction<@Nullable String> damage;
     private final LongConsumer onDamagedFrame;
     private final SegmentTimes times = new SegmentTimes();
-    private volatile StreamLister lister = StreamLister.NONE;
+    @Published private volatile StreamLister lister = StreamLister.NONE;
 
     /**
      * A reader of the bucket with these indexes.

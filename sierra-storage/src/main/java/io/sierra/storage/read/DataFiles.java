@@ -1,5 +1,6 @@
 package io.sierra.storage.read;
 
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MappingCache.MappedFile;
@@ -20,7 +21,7 @@ final class DataFiles {
     private final Device device;
     private final MappingCache mappings;
     private final IntFunction<SegmentId> segments;
-    private volatile @Nullable DataFile[] byNumber = {};
+    @Published private volatile @Nullable DataFile[] byNumber = {};
 
     /**
      * A segment's data file.
@@ -53,7 +54,8 @@ final class DataFiles {
         return new DataFile(segment, mappings.file(path), device.describe(path));
     }
 
-    private synchronized DataFile add(int segmentNumber) {
+    /** Keeps a file. Threads that do so at once may undo each other: it is then made once more. */
+    private DataFile add(int segmentNumber) {
         DataFile file = make(segmentNumber);
         if (segmentNumber >= MAX_KNOWN) {
             return file;

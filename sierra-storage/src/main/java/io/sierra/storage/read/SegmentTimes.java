@@ -1,5 +1,6 @@
 package io.sierra.storage.read;
 
+import io.sierra.storage.concurrent.Published;
 import java.util.Arrays;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,7 @@ public final class SegmentTimes {
     private static final int FIRST_CAPACITY = 16;
 
     /** By segment number. Ranges are immutable, so every thread sees all of one. */
-    private volatile @Nullable Range[] ranges = {};
+    @Published private volatile @Nullable Range[] ranges = {};
 
     /**
      * Times of events since the Unix epoch.
