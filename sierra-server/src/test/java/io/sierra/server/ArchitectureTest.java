@@ -19,6 +19,9 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -62,6 +65,21 @@ final class ArchitectureTest {
                     .should()
                     .dependOnClassesThat()
                     .haveFullyQualifiedName("java.nio.channels.FileChannel");
+
+    /** All who read a log agree on what is a frame, damage or the end: they step in one way. */
+    @ArchTest
+    static final ArchRule framesAreWalkedInOnePlace =
+            noClasses()
+                    .that(
+                            DescribedPredicate.not(
+                                    belongToAnyOf(
+                                            FrameWalk.class, FrameSearch.class, FrameReader.class)))
+                    .should()
+                    .callMethod(FrameReader.class, "nextFileOffset")
+                    .orShould()
+                    .callMethod(FrameSearch.class, "nextValid", long.class)
+                    .orShould()
+                    .callMethod(FrameSearch.class, "damageEnd", FrameReader.Verdict.class);
 
     /** Partition logic runs in a simulator, too: inputs in, decisions out. */
     @ArchTest

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -736,6 +737,49 @@ final class AcceptedLossTest {
         assertThat(lost).hasSizeGreaterThan(lost(left).size());
         assertThat(acknowledged).containsAll(left);
         assertServed(disk.disk(), left, true);
+    }
+
+    /** The second damage takes good frames, and in one case the end of the first hole too. */
+    @ParameterizedTest
+    @CsvSource({"1, false", "1, true", "3, false", "3, true"})
+    void backupFromBeforeALoss_repairsLaterDamage_andWhatWasGivenUpStaysSo(
+            int segment, boolean hitsTheHole) throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        for (int i = 0; i < 6; i++) {
+            append(i % PARTITIONS, 1, "after the damage");
+        }
+        disk.bucket().noteDurableEnd();
+        disk.shutDown();
+        backUpAndRestore(disk.disk(), target, new MemoryDevice());
+        Frame first = disk.entry(segment, 1);
+        Frame next = disk.entry(segment, 4);
+        Frame last = disk.entry(segment, 5);
+        disk.overwrite(segment, first.start(), (int) (next.start() - first.start()), 0xEE);
+        assertThat(repair(disk.disk()).accepted()).isNotEmpty();
+        List<StoredEvent> left = left(disk.disk());
+        byte[] accepted = disk.bytesOf(segment);
+        long start =
+                hitsTheHole
+                        ? disk.frames(segment).stream()
+                                .filter(frame -> frame.kind() == FrameKind.FILLER)
+                                .findFirst()
+                                .orElseThrow()
+                                .start()
+                        : next.start();
+        disk.overwrite(segment, start, (int) (last.end() - start), 0xEE);
+
+        RepairPlan plan =
+                RepairPlanner.plan(
+                        StoreFiles.open(disk.disk()),
+                        Optional.of(BackupTarget.open(target)),
+                        Optional.empty(),
+                        _ -> {});
+        RepairRun.carryOut(StoreFiles.open(disk.disk()), plan, NOON, _ -> {});
+
+        assertThat(plan.problems()).isEmpty();
+        assertThat(plan.lost()).isEmpty();
+        assertThat(disk.bytesOf(segment)).isEqualTo(accepted);
+        assertServed(disk.disk(), left, /* versionsKnown= */ segment == 1);
     }
 
     /** Runs of merged indexes record the hole as those of segments do. */

@@ -6,6 +6,9 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -315,6 +318,11 @@ public final class BackupTarget implements AutoCloseable {
                     "%s should have %d bytes".formatted(describe(copy), copy.lengthBytes()));
         }
         return file;
+    }
+
+    /** Walks over the frames of a copy of this segment. */
+    public FrameWalk walk(SegmentCopy copy, SegmentId segment) throws IOException {
+        return FrameWalk.upTo(new FrameSearch(segment, open(copy)), copy.lengthBytes());
     }
 
     /** Name of a copy's file, for people. */

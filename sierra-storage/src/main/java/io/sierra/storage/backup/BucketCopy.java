@@ -7,8 +7,6 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.EventBackup.Event;
 import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
@@ -18,10 +16,12 @@ import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.PackedFile;
 import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.LogEntry;
 import io.sierra.storage.segment.Salts;
 import io.sierra.storage.segment.SegmentHeader;
@@ -120,19 +120,14 @@ final class BucketCopy implements AutoCloseable {
 
     private void read(SegmentCopy copy, boolean isLast) throws IOException {
         Map<Integer, EventId> found = new HashMap<>();
-        try (FrameScan scan =
-                FrameScan.of(
-                        target.open(copy),
-                        segment(copy.segmentNumber()),
-                        target.describe(copy),
-                        copy.lengthBytes(),
-                        _ -> {})) {
-            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
-                if (step == Step.DAMAGE) {
+        try (FrameWalk frames = target.walk(copy, segment(copy.segmentNumber()))) {
+            while (frames.next()) {
+                DamagedRange damage = frames.damage();
+                if (damage != null) {
                     throw new IOException(
-                            scan.damage().problem() + ": this target is damaged: name another one");
+                            damage.problem() + ": this target is damaged: name another one");
                 }
-                FrameReader frame = scan.frame();
+                FrameReader frame = frames.frame();
                 if (isLast && frame.kind() == FrameKind.CHECKPOINT) {
                     frame.checkpoint().forEach(end -> positions.put(end.partitionId(), end));
                 } else if (frame.kind().hasEvents()) {

@@ -1,14 +1,13 @@
 package io.sierra.storage.backup;
 
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.HashMap;
@@ -132,16 +131,10 @@ final class LaterErasures {
                     source.describe(copy) + " is missing: its orders to erase are not known");
             return found;
         }
-        try (FrameScan scan =
-                FrameScan.of(
-                        source.open(copy),
-                        idOf(copy),
-                        source.describe(copy),
-                        copy.lengthBytes(),
-                        _ -> {})) {
-            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
-                if (step == Step.FRAME && scan.frame().kind().hasEvents()) {
-                    note(scan.frame(), found);
+        try (FrameWalk frames = source.walk(copy, idOf(copy))) {
+            while (frames.nextValid()) {
+                if (frames.frame().kind().hasEvents()) {
+                    note(frames.frame(), found);
                 }
             }
         }

@@ -1,12 +1,14 @@
 package io.sierra.storage.backup;
 
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.io.PackedFile;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -132,11 +134,12 @@ public final class SegmentCopier {
             throws IOException {
         List<String> damages = new ArrayList<>();
         checkHeader(device, path, segment, name).ifPresent(damages::add);
-        try (FrameScan scan =
-                FrameScan.of(open(device, path), segment, name, lengthBytes, _ -> {})) {
-            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
-                if (step == Step.DAMAGE && damages.size() < MAX_DAMAGES) {
-                    damages.add(scan.damage().problem());
+        FrameSearch search = new FrameSearch(segment, name, new FileWindow(open(device, path)));
+        try (FrameWalk frames = FrameWalk.upTo(search, lengthBytes)) {
+            while (damages.size() < MAX_DAMAGES && frames.next()) {
+                DamagedRange damage = frames.damage();
+                if (damage != null) {
+                    damages.add(damage.problem());
                 }
             }
         }

@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameSearch;
@@ -17,6 +18,7 @@ import java.util.Collection;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Access to the segment files of a bucket, and creation of new ones.
@@ -44,6 +46,11 @@ public record BucketFiles(
     /** A segment of this store. */
     SegmentId segment(int bucketId, int segmentNumber) {
         return new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(storeId));
+    }
+
+    /** End of a sealed segment; null if the next one has no file. */
+    @Nullable SegmentEnd endOf(SegmentId segment) throws IOException {
+        return SegmentEnd.of(device, segment, storeId);
     }
 
     /** Search for a few frames, which does not begin by reading the zeros at the file's end. */

@@ -288,7 +288,7 @@ final class BucketWriter implements AutoCloseable {
         assert segmentWriter.durableEnd() == segmentWriter.stagedEnd()
                 : "a bookmark follows durable frames";
         open.earlierEvents += open.index.eventCount();
-        open.index = index.cut(open.index, LogReplay.bookmark(segmentWriter.writtenEnd(), logs));
+        open.index = index.cut(open.index, PartitionLog.bookmark(segmentWriter.writtenEnd(), logs));
         return null;
     }
 
@@ -322,7 +322,7 @@ final class BucketWriter implements AutoCloseable {
         SegmentWriter ended = segmentWriter;
         assert ended.durableEnd() == ended.stagedEnd() : "a segment with a successor is complete";
         CarriedEntries carried = CarriedEntries.read(files, ended.segment(), logs, erasures);
-        List<Checkpoint.Position> positions = LogReplay.positions(logs);
+        List<Checkpoint.Position> positions = PartitionLog.positions(logs);
         long headEnd =
                 SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(positions.size());
         if (headEnd + carried.lengthBytes() + neededBytes > files.segmentSizeBytes()) {

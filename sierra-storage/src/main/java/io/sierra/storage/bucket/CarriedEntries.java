@@ -51,7 +51,7 @@ final class CarriedEntries {
     static CarriedEntries read(
             BucketFiles files, SegmentId segment, Collection<PartitionLog> logs, Erasures erasures)
             throws IOException {
-        List<ReplicaState> states = LogReplay.replicaStates(logs);
+        List<ReplicaState> states = PartitionLog.replicaStates(logs);
         if (logs.stream().noneMatch(PartitionLog::hasUnconfirmed)) {
             return new CarriedEntries(states, List.of());
         }
@@ -74,8 +74,8 @@ final class CarriedEntries {
             throw search.problemAt(fileOffset);
         }
         FrameReader stored = search.frame();
-        long length = stored.nextFileOffset() - fileOffset;
-        ByteBuffer frame = ByteBuffer.allocate((int) length).order(ByteOrder.LITTLE_ENDIAN);
+        int length = stored.storedBytes();
+        ByteBuffer frame = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
         if (erasures.concernAny(stored)) {
             new FrameEraser()
                     .putWithout(
@@ -87,7 +87,7 @@ final class CarriedEntries {
         } else {
             stored.copyFrame(frame);
         }
-        return frame.position(0).limit((int) length);
+        return frame.position(0).limit(length);
     }
 
     int count() {

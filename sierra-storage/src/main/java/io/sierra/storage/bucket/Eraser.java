@@ -16,6 +16,7 @@ import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.ScanRange;
@@ -90,6 +91,9 @@ final class Eraser implements AutoCloseable {
     private final IntFunction<@Nullable String> damage;
     private final BackgroundTask task;
     private final String temporaryPath;
+
+    /** Partitions of the bucket; set before any erasure is known. */
+    private List<Integer> partitionIds = List.of();
 
     /** Confirmed erasures that are not carried out, by partition and number; under the lock. */
     private final Map<Long, Erasure> waiting = new LinkedHashMap<>();
@@ -168,6 +172,7 @@ final class Eraser implements AutoCloseable {
      */
     void begin(Collection<PartitionLog> logs, BucketReader reader, int openSegment)
             throws IOException {
+        partitionIds = logs.stream().map(PartitionLog::partitionId).toList();
         boolean hasErased = files.features().has(Features.ERASURES);
         if (hasErased) {
             deleteLeftOver();
@@ -432,7 +437,7 @@ final class Eraser implements AutoCloseable {
     private boolean erase(int segmentNumber) throws IOException {
         SegmentId segment = files.segment(bucketId, segmentNumber);
         try {
-            SegmentEnd end = SegmentEnd.of(files, segment);
+            SegmentEnd end = files.endOf(segment);
             if (end == null || !end.hasDataEnd()) {
                 passSegment(
                         segment,
@@ -444,7 +449,8 @@ final class Eraser implements AutoCloseable {
                     isReplicated()
                             ? ReplacedEntries.in(
                                     PacedReading.search(segment, open(segment), task::isClosed),
-                                    end)
+                                    end,
+                                    partitionIds)
                             : ReplacedEntries.Found.NOTHING;
             SegmentEraser eraser =
                     new SegmentEraser(segment, ofBatch::concern, dead.offsets()::contains)

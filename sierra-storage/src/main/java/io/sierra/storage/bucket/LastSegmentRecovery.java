@@ -5,43 +5,41 @@ import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Bookmark;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.Interruption;
+import io.sierra.storage.segment.ReplicaState;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Reads the last segment of a bucket from its last {@link Bookmark} on, tells corruption from a
- * truncated tail, see {@link Interruption}, and makes everything that is left durable.
- *
- * <p>Corruption with a readable header concerns the partition in it. Without one it concerns each
- * partition of the bucket, unless a later entry proves, by its chain, that no entry of that
- * partition was there.
+ * truncated tail, see {@link Interruption}, and makes everything that is left durable. A partition
+ * with a loss or a doubt, see {@link LogWalk}, goes out of service.
  */
-final class LastSegmentRecovery {
+final class LastSegmentRecovery implements LogWalk.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(LastSegmentRecovery.class);
 
     private static final int COPY_BYTES = 1 << 20;
-
-    /** Stands for a partition whose id cannot be read. */
-    private static final int NO_PARTITION = -1;
 
     private final BucketFiles files;
     private final SegmentId segment;
@@ -53,7 +51,7 @@ final class LastSegmentRecovery {
     private final IndexRecovery indexes;
     private final DamageNotes notes;
     private final List<String> findings;
-    private final List<Gap> gaps = new ArrayList<>();
+    private final LogWalk walk = new LogWalk(List.of(), this);
 
     /** Index of the part that is being read. */
     private OpenIndex index;
@@ -70,8 +68,8 @@ final class LastSegmentRecovery {
     /** Exclusive end of the last valid log entry in the last segment. */
     private long entriesEnd;
 
-    /** Damage without a readable header, from {@code start} to the next valid frame. */
-    private record Gap(long start, String problem) {}
+    /** First damage that may have been anything. */
+    private @Nullable String firstDoubt;
 
     /**
      * Recovery of a segment.
@@ -111,8 +109,9 @@ final class LastSegmentRecovery {
     /** Reads the last segment and returns the offset at which its writer continues. */
     long recover(LastSegment lastSegment) throws IOException {
         if (!lastSegment.hasHeader(segment)) {
-            noteCorruption(0, NO_PARTITION, lastSegment.describeLoss(segment));
-            gaps.forEach(gap -> logs.values().forEach(log -> log.fail(gap.problem())));
+            String loss = lastSegment.describeLoss(segment);
+            onDamage(DamagedRange.atHead(segment, loss));
+            failAll(loss);
             return files.segmentSizeBytes();
         }
         long end;
@@ -125,10 +124,8 @@ final class LastSegmentRecovery {
                             .provenEnd();
             search.expectFramesUpTo(provenEnd);
             boolean readsBeforeBookmark = index.part().startOffset() < provenEnd;
-            checkHead(search, file);
-            LogReplay replay = new LogReplay(fileName, logs);
-            end = readFrames(search, replay);
-            failUnproven(replay);
+            checkHead(search);
+            end = readFrames(search);
             noteUnread(search);
             if (readsBeforeBookmark) {
                 keepDamage();
@@ -220,145 +217,115 @@ final class LastSegmentRecovery {
         }
     }
 
-    private void checkHead(FrameSearch search, DeviceFile file) throws IOException {
+    private void checkHead(FrameSearch search) throws IOException {
         try {
-            if (!SegmentHeader.read(file, segment).isOfStore(files.storeId())) {
-                throw new CorruptSegmentException(
-                        file.name(), 0, "store id", files.storeId(), "that of another store");
-            }
-            if (search.look(SegmentHeader.LENGTH_BYTES) != Verdict.VALID) {
-                throw search.problemAt(SegmentHeader.LENGTH_BYTES);
-            }
-            if (search.frame().kind() != FrameKind.CHECKPOINT) {
-                throw new CorruptSegmentException(
-                        file.name(),
-                        SegmentHeader.LENGTH_BYTES,
-                        "first frame",
-                        FrameKind.CHECKPOINT,
-                        search.frame().kind());
+            SegmentHeader.read(files.device(), segment, files.storeId());
+            if (search.checkpoint() == null) {
+                throw search.checkpointProblem();
             }
         } catch (CorruptSegmentException e) {
-            logs.values().forEach(log -> log.fail(String.valueOf(e.getMessage())));
+            failAll(String.valueOf(e.getMessage()));
         }
+    }
+
+    private void failAll(String problem) {
+        logs.values().forEach(log -> log.fail(problem));
     }
 
     /** Applies all entries and returns the offset at which the log continues. */
-    private long readFrames(FrameSearch search, LogReplay replay) throws IOException {
-        FrameReader frame = search.frame();
-        long length = search.lengthBytes();
+    private long readFrames(FrameSearch search) throws IOException {
+        logs.values().forEach(log -> log.beReadBy(walk));
+        FrameWalk frames = FrameWalk.ofNewest(search);
         Bookmark from = index.part().from();
-        long offset = from == null ? SegmentHeader.LENGTH_BYTES : goTo(from, search, replay);
-        long largestDurableEnd = -1;
-        while (true) {
-            Verdict verdict = search.look(offset);
-            if (verdict == Verdict.VALID) {
-                cutLongIndex(offset);
-                apply(frame, replay);
-                offset = frame.nextFileOffset();
-                if (frame.isEntryAtEndOf(length)) {
-                    return loseRest(offset, frame.cutOff(offset), length);
-                }
-                continue;
-            }
-            boolean isOfPartition = verdict == Verdict.DAMAGED_BODY && frame.kind().isLogEntry();
-            int partitionId = isOfPartition ? frame.partitionId() : NO_PARTITION;
-            long after = search.after(verdict);
-            long next = search.nextValid(after);
-            if (next >= 0 && largestDurableEnd < 0) {
-                largestDurableEnd = search.largestDurableEnd(next); // the same for all later ones
-            }
-            switch (search.interruptionAt(offset, verdict, next, largestDurableEnd)) {
-                case CORRUPTION -> {
-                    // After a damaged body there may be more damage, of another partition.
-                    long damageEnd = verdict == Verdict.DAMAGED_BODY ? after : next;
-                    String problem =
-                            String.valueOf(search.problemAt(offset, damageEnd).getMessage());
-                    noteCorruption(offset, partitionId, problem);
-                    offset = damageEnd;
-                }
-                case TORN_TAIL -> {
-                    noteTail(offset, search.window().problemIn(offset, Long.MAX_VALUE));
-                    return offset;
-                }
-                case END -> {
-                    // A segment that has begun has a checkpoint, so it cannot end before that.
-                    return offset > SegmentHeader.LENGTH_BYTES
-                            ? offset
-                            : loseRest(offset, search.problemAt(offset), length);
-                }
-                case ROT_TO_THE_END -> {
-                    return loseRest(offset, search.problemAt(offset), length);
-                }
-            }
+        if (from != null) {
+            from.replicas().forEach(this::restore);
+            notedDurableEnd = from.fileOffset();
+            walk.beginAt(from, frames);
+        }
+        walk.read(frames);
+        logs.values().forEach(this::endLog);
+        if (frames.hasTornTail()) {
+            noteTail(
+                    frames.fileOffset(),
+                    search.window().problemIn(frames.fileOffset(), Long.MAX_VALUE));
+        }
+        // Without a known end nothing is added or cut.
+        return frames.hasLostItsEnd()
+                ? Math.max(files.segmentSizeBytes(), search.lengthBytes())
+                : frames.fileOffset();
+    }
+
+    @Override
+    public boolean needsEvents() {
+        return true;
+    }
+
+    @Override
+    public boolean stopsAtLosses() {
+        return true;
+    }
+
+    @Override
+    public void onFrame(FrameReader frame) {
+        cutLongIndex(frame.fileOffset());
+        notedDurableEnd = Math.max(notedDurableEnd, frame.durableEnd());
+        if (frame.kind().isLogEntry()) {
+            entriesEnd = frame.fileOffset() + frame.storedBytes();
+        } else if (frame.kind() == FrameKind.CHECKPOINT) {
+            isReplicated = frame.carriedBytes() > 0;
+        } else if (frame.kind() == FrameKind.REPLICAS) {
+            frame.replicas().forEach(this::restore);
         }
     }
 
-    /** Returns the offset from which on the frames are read. */
-    private long goTo(Bookmark bookmark, FrameSearch search, LogReplay replay) throws IOException {
-        replay.restore(bookmark);
-        isReplicated = !bookmark.replicas().isEmpty();
-        notedDurableEnd = bookmark.fileOffset();
-        for (long offset : bookmark.unconfirmed()) {
-            if (search.look(offset) != Verdict.VALID) {
-                throw search.problemAt(offset); // it was a moment ago
-            }
-            apply(search.frame(), replay);
+    private void restore(ReplicaState state) {
+        isReplicated = true;
+        PartitionLog log = logs.get(state.partitionId());
+        if (log != null) {
+            log.restore(state);
         }
-        return bookmark.fileOffset();
     }
 
     /** Keeps no more events in memory than a bucket that is running. */
     private void cutLongIndex(long offset) {
         if (index.eventCount() > (long) BucketWriter.MAX_INDEXES * files.lengths().maxEvents()
                 && lastCorruption < 0
-                && logs.values().stream().allMatch(log -> log.damage() == null)) {
-            index = indexes.cut(index, () -> LogReplay.bookmark(offset, logs.values()));
+                && logs.keySet().stream().allMatch(walk::isWhole)) {
+            logs.values().forEach(PartitionLog::publish);
+            index = indexes.cut(index, () -> PartitionLog.bookmark(offset, logs.values()));
         }
     }
 
-    /** Notes corruption of unknown length; returns an end at which nothing is added or cut. */
-    private long loseRest(long offset, CorruptSegmentException problem, long lengthBytes) {
-        noteCorruption(offset, NO_PARTITION, String.valueOf(problem.getMessage()));
-        return Math.max(files.segmentSizeBytes(), lengthBytes);
+    @Override
+    public void onEntry(FrameReader entry) {
+        Objects.requireNonNull(logs.get(entry.partitionId())).onRead(entry);
     }
 
-    private void apply(FrameReader frame, LogReplay replay) {
-        notedDurableEnd = Math.max(notedDurableEnd, frame.durableEnd());
-        switch (frame.kind()) {
-            case CHECKPOINT -> {
-                isReplicated = frame.carriedBytes() > 0;
-                frame.checkpoint()
-                        .forEach(position -> {
-                            PartitionLog log = logs.get(position.partitionId());
-                            if (log != null && log.lastLogIndex() == 0) {
-                                log.restore(position);
-                            }
-                        });
-            }
-            case EVENTS, ERASED, TERM_START, LOST, CONFIGURATION -> {
-                entriesEnd = frame.nextFileOffset();
-                long confirmedEnd = frame.watermark();
-                PartitionLog log = replay.apply(frame);
-                if (log != null) {
-                    if (frame.kind() == FrameKind.CONFIGURATION) {
-                        log.configurations().add(frame.logIndex(), frame.body());
-                    }
-                    // Keeps the unconfirmed suffix short however long the segment is.
-                    log.confirmBelow(confirmedEnd, entry -> entry.addTo(index, log.partitionId()));
-                }
-            }
-            case REPLICAS -> {
-                isReplicated = true;
-                frame.replicas()
-                        .forEach(state -> {
-                            PartitionLog log = logs.get(state.partitionId());
-                            if (log != null) {
-                                log.restore(state, entry -> entry.addTo(index, log.partitionId()));
-                            }
-                        });
-            }
-            case DURABLE_END, FILLER -> {}
+    @Override
+    public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+        entry.addTo(index, partitionId);
+    }
+
+    @Override
+    public void onDamage(DamagedRange damage) {
+        lastCorruption = damage.start();
+        LOG.error("damaged: {}", damage.problem());
+        findings.add("damaged: " + damage.problem());
+        if (firstDoubt == null && damage.entry() == null) {
+            firstDoubt = damage.problem();
         }
+    }
+
+    private void endLog(PartitionLog log) {
+        log.publish();
+        String loss = walk.lossOf(log.partitionId());
+        if (loss != null) {
+            log.fail(loss);
+        }
+        if (isReplicated && firstDoubt != null) {
+            log.fail(firstDoubt); // a promise may be lost, of which no later entry tells
+        }
+        walk.doubtsOf(log.partitionId()).forEach(doubt -> log.fail(doubt.problem()));
     }
 
     /** Notes a truncated tail, which will be overwritten with zeros. */
@@ -370,29 +337,6 @@ final class LastSegmentRecovery {
                         : unreadable + "; nothing was stored there";
         LOG.warn(finding);
         findings.add(finding);
-    }
-
-    private void noteCorruption(long offset, int partitionId, String problem) {
-        lastCorruption = offset;
-        LOG.error("damaged: {}", problem);
-        findings.add("damaged: " + problem);
-        PartitionLog log = logs.get(partitionId);
-        if (log != null) {
-            log.fail(problem);
-        } else {
-            gaps.add(new Gap(offset, problem));
-        }
-    }
-
-    private void failUnproven(LogReplay replay) {
-        for (Gap gap : gaps) {
-            for (PartitionLog log : logs.values()) {
-                // A promise may be lost, of which no later entry tells.
-                if (isReplicated || replay.lastOffset(log.partitionId()) < gap.start()) {
-                    log.fail(gap.problem());
-                }
-            }
-        }
     }
 
     /**

@@ -3,12 +3,17 @@ package io.sierra.storage.bucket;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.log.LogFollower;
+import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.read.Watermark;
+import io.sierra.storage.segment.Bookmark;
 import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.ReplicaState;
+import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -38,11 +43,6 @@ final class PartitionLog {
     /** Whether an entry with events was appended, even one that was replaced later. */
     @Published private volatile boolean hasGotEvents;
 
-    /** An empty log, to replay entries. */
-    PartitionLog(int partitionId) {
-        this(partitionId, _ -> {});
-    }
-
     /**
      * An empty log.
      *
@@ -51,6 +51,31 @@ final class PartitionLog {
     PartitionLog(int partitionId, IntConsumer onFailure) {
         this.entries = new LogFollower<>(partitionId);
         this.onFailure = onFailure;
+    }
+
+    /** Confirmed ends of the logs that have one. */
+    static List<Checkpoint.Position> positions(Collection<PartitionLog> logs) {
+        return logs.stream()
+                .filter(log -> !log.isEmpty())
+                .map(PartitionLog::confirmedPosition)
+                .toList();
+    }
+
+    /** Promises and configurations of the logs that have any. */
+    static List<ReplicaState> replicaStates(Collection<PartitionLog> logs) {
+        return logs.stream().map(PartitionLog::replicaState).filter(Objects::nonNull).toList();
+    }
+
+    /** The state of logs whose frames end at this offset. */
+    static Bookmark bookmark(long fileOffset, Collection<PartitionLog> logs) {
+        return new Bookmark(
+                fileOffset,
+                positions(logs),
+                replicaStates(logs),
+                logs.stream()
+                        .flatMap(log -> log.unconfirmed().stream())
+                        .map(UnconfirmedEntry::fileOffset)
+                        .toList());
     }
 
     int partitionId() {
@@ -101,15 +126,6 @@ final class PartitionLog {
         return hasGotEvents || watermark.end() > 0;
     }
 
-    /** Begins at the confirmed end that a checkpoint holds. */
-    void restore(Checkpoint.Position position) {
-        entries.moveTo(position);
-        watermark.advanceTo(position.nextSequence());
-        if (position.damaged()) {
-            fail("partition %d has lost entries in an older segment".formatted(partitionId()));
-        }
-    }
-
     /** Confirmed end, as the checkpoint of a new segment holds it. */
     Checkpoint.Position confirmedPosition() {
         return entries.confirmedPosition(damage != null);
@@ -120,16 +136,15 @@ final class PartitionLog {
         return entries.misfitOf(entry);
     }
 
-    /** Reason why a checkpoint does not fit this log, null if it does. */
-    @Nullable String misfitOf(Checkpoint.Position position) {
-        return entries.misfitOf(position);
-    }
-
     /** Appends an entry that fits. */
     void append(UnconfirmedEntry entry, int entryDigest) {
         configurations.dropFrom(entry.logIndex());
         assert entry.firstSequence() >= watermark.end() : "visible events would be replaced";
         entries.take(entry, entryDigest);
+        noteEvents();
+    }
+
+    private void noteEvents() {
         if (!hasGotEvents && nextSequence() > 0) {
             hasGotEvents = true;
         }
@@ -173,13 +188,35 @@ final class PartitionLog {
     }
 
     /** Restores the state that a frame holds besides the log. */
-    void restore(ReplicaState state, Consumer<UnconfirmedEntry> index) {
+    void restore(ReplicaState state) {
         promise(state.promised());
-        confirmBelow(state.watermark(), index);
         notedWatermark = state.watermark();
         if (state.configurationIndex() > configurations.lastIndex()) {
             configurations.add(state.configurationIndex(), state.configuration());
         }
+    }
+
+    /** Lets the walk of a start read this log, which is empty so far. */
+    void beReadBy(LogWalk walk) {
+        walk.followInto(entries);
+        String known = damage;
+        if (known != null) {
+            walk.noteLoss(partitionId(), known);
+        }
+    }
+
+    /** Takes note of an entry that the walk has added. */
+    void onRead(FrameReader entry) {
+        configurations.dropFrom(entry.logIndex());
+        if (entry.kind() == FrameKind.CONFIGURATION) {
+            configurations.add(entry.logIndex(), entry.body());
+        }
+        noteEvents();
+    }
+
+    /** Makes the confirmed events visible. */
+    void publish() {
+        watermark.advanceTo(entries.confirmedSequence());
     }
 
     /** State that the next segment must hold besides the confirmed log; null if there is none. */
@@ -220,22 +257,10 @@ final class PartitionLog {
         entries.replace(entry, entry.at(segmentNumber, fileOffset));
     }
 
-    /** See {@link LogFollower#endAt}. */
-    void endAt(Checkpoint.@Nullable Position position, Consumer<UnconfirmedEntry> index) {
-        entries.endAt(position, index);
-        watermark.advanceTo(entries.confirmedSequence());
-    }
-
     /** Confirms the entries up to this index, inclusive, and makes their events visible. */
     void confirmUpTo(long logIndex, Consumer<UnconfirmedEntry> index) {
         entries.confirmUpTo(logIndex, index);
         configurations.confirmUpTo(confirmedLogIndex());
-        watermark.advanceTo(entries.confirmedSequence());
-    }
-
-    /** Confirms the entries that a frame's watermark proves to be confirmed. */
-    void confirmBelow(long sequence, Consumer<UnconfirmedEntry> index) {
-        entries.confirmBelow(sequence, index);
-        watermark.advanceTo(entries.confirmedSequence());
+        publish();
     }
 }

@@ -38,7 +38,7 @@ public final class Reindex implements AutoCloseable {
      */
     public Reindex(Device device, UUID storeId, int bucketId, Collection<Integer> partitionIds)
             throws IOException {
-        partitionIds.forEach(id -> logs.put(id, new PartitionLog(id)));
+        partitionIds.forEach(id -> logs.put(id, new PartitionLog(id, _ -> {})));
         mappings = new MappingCache(device, /* maxMappings= */ 1);
         notes = DamageNotes.read(device, bucketId, partitionIds);
         BucketFiles files =

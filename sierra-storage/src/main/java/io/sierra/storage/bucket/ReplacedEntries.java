@@ -1,32 +1,31 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.erase.DamagedPart;
-import io.sierra.storage.log.LogFollower;
+import io.sierra.storage.log.Gap;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
-import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.FrameWalk;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Entries in a sealed segment that are no part of their log: a later leader has replaced them, or
  * they were carried to the next segment. No index leads to them. Only replicas have such entries.
  */
-final class ReplacedEntries {
-    private final Map<Integer, LogFollower<UnconfirmedEntry>> logs = new HashMap<>();
-
-    /** Offsets of the entries that are not known to be part of their log, by partition. */
+final class ReplacedEntries implements LogWalk.Listener {
+    /** Offsets of the entries that are not confirmed, by partition: few of a segment's million. */
     private final Map<Integer, Set<Long>> offsets = new HashMap<>();
 
-    /** Partitions whose entries do not fit each other here. */
     private final Set<Integer> withGaps = new HashSet<>();
-
     private boolean hasDamage;
 
     /**
@@ -43,81 +42,60 @@ final class ReplacedEntries {
     /**
      * Finds these entries.
      *
-     * @param unread search in the segment, which is closed then
+     * @param search in the segment, which is closed then
      * @param end of the segment
      */
-    static Found in(FrameSearch unread, SegmentEnd end) throws IOException {
+    static Found in(FrameSearch search, SegmentEnd end, Collection<Integer> partitionIds)
+            throws IOException {
         ReplacedEntries entries = new ReplacedEntries();
-        try (FrameSearch search = unread) {
-            FrameReader frame = search.frame();
-            long at = SegmentHeader.LENGTH_BYTES;
-            while (at < end.dataEnd()) {
-                Verdict verdict = search.look(at);
-                if (verdict == Verdict.VALID) {
-                    entries.follow(frame);
-                    at = frame.nextFileOffset();
-                } else {
-                    entries.hasDamage = true;
-                    at = DamagedPart.at(search, at, verdict, end.dataEnd()).end();
-                }
-            }
+        LogWalk walk = new LogWalk(partitionIds, entries);
+        try (FrameWalk frames = FrameWalk.upTo(search, end.dataEnd())) {
+            walk.read(frames);
         }
-        return entries.endAt(end);
-    }
-
-    /** Takes the next frame of the segment. */
-    void follow(FrameReader frame) {
-        switch (frame.kind()) {
-            case CHECKPOINT ->
-                    frame.checkpoint()
-                            .forEach(position -> {
-                                if (!position.damaged()) {
-                                    logOf(position.partitionId()).moveTo(position);
-                                }
-                            });
-            case EVENTS, ERASED, TERM_START, LOST, CONFIGURATION -> {
-                LogFollower<UnconfirmedEntry> log = logOf(frame.partitionId());
-                Set<Long> ofLog =
-                        offsets.computeIfAbsent(frame.partitionId(), _ -> new HashSet<>());
-                if (log.misfitOf(frame) == null) {
-                    ofLog.add(frame.fileOffset());
-                    log.take(UnconfirmedEntry.of(frame), frame.digest());
-                    // A segment may have a million entries: only the undecided ones are kept.
-                    log.confirmBelow(frame.watermark(), entry -> ofLog.remove(entry.fileOffset()));
-                } else {
-                    log.jumpBehind(UnconfirmedEntry.of(frame), frame.digest());
-                    ofLog.clear(); // entries are lost, so nothing proves what is dead
-                    withGaps.add(frame.partitionId());
-                }
-            }
-            case DURABLE_END, FILLER, REPLICAS -> {}
-        }
-    }
-
-    /** Number of the entries that are kept in memory: they are dead, or may be. */
-    int keptCount() {
-        return offsets.values().stream().mapToInt(Set::size).sum();
-    }
-
-    private LogFollower<UnconfirmedEntry> logOf(int partitionId) {
-        return logs.computeIfAbsent(partitionId, LogFollower::new);
-    }
-
-    private Found endAt(SegmentEnd end) {
-        Set<Long> dead = new HashSet<>();
         Set<Integer> unsure = new HashSet<>();
-        logs.forEach((partitionId, log) -> {
-            Set<Long> left = offsets.getOrDefault(partitionId, Set.of());
-            Position position = end.of(partitionId);
-            boolean fits =
-                    position != null && !position.damaged() && log.misfitOf(position) == null;
-            if (hasDamage && (!fits || withGaps.contains(partitionId))) {
-                unsure.add(partitionId);
-            } else if (position != null && fits) {
-                log.endAt(position, entry -> left.remove(entry.fileOffset()));
-                dead.addAll(left);
+        for (Position last : walk.positions()) {
+            int id = last.partitionId();
+            Position position = end.positionOf(id);
+            boolean fits = position != null && !position.damaged() && walk.fits(position);
+            boolean isUnsure = entries.hasDamage && (!fits || entries.withGaps.contains(id));
+            if (isUnsure) {
+                unsure.add(id);
             }
-        });
-        return new Found(dead, unsure);
+            if (isUnsure || !fits) {
+                entries.offsetsOf(id).clear();
+            }
+        }
+        walk.endSegment(end);
+        return new Found(entries.kept(), unsure);
+    }
+
+    @Override
+    public void onEntry(FrameReader entry) {
+        offsetsOf(entry.partitionId()).add(entry.fileOffset());
+    }
+
+    @Override
+    public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+        offsetsOf(partitionId).remove(entry.fileOffset());
+    }
+
+    @Override
+    public void onGap(Gap gap) {
+        offsetsOf(gap.partitionId()).clear(); // entries are lost, so nothing proves what is dead
+        withGaps.add(gap.partitionId());
+    }
+
+    @Override
+    public void onDamage(DamagedRange damage) {
+        hasDamage = true;
+    }
+
+    private Set<Long> offsetsOf(int partitionId) {
+        return offsets.computeIfAbsent(partitionId, _ -> new HashSet<>());
+    }
+
+    /** Offsets of the entries that are dead, or may be. */
+    Set<Long> kept() {
+        return offsets.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
     }
 }

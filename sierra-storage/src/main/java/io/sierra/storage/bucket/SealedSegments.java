@@ -6,17 +6,21 @@ import io.sierra.storage.index.Part;
 import io.sierra.storage.index.SegmentEvents;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.SegmentEnd;
+import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Bookmark;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.Checkpoint.Position;
-import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -64,7 +68,10 @@ final class SealedSegments implements SegmentEvents {
         try {
             return isMissing(segmentNumber)
                     ? UNKNOWN_LENGTH
-                    : SegmentEnd.dataEndOf(files, files.segment(bucketId, segmentNumber));
+                    : SegmentEnd.dataEndOf(
+                            files.device(),
+                            files.segment(bucketId, segmentNumber),
+                            files.storeId());
         } catch (IOException _) {
             return UNKNOWN_LENGTH; // reads of that file say what is wrong with it
         }
@@ -94,7 +101,7 @@ final class SealedSegments implements SegmentEvents {
             if (isMissing(number)) {
                 reportMissingSegment(number);
             } else {
-                replayFrames(number, NOTHING);
+                new Replay(NOTHING).run(number, Part.WHOLE);
             }
         }
         notes.saveIfPossible();
@@ -147,31 +154,33 @@ final class SealedSegments implements SegmentEvents {
         while (isMissing(lastMissing + 1) && hasDirectory(lastMissing + 1)) {
             lastMissing++;
         }
-        SegmentEnd after = SegmentEnd.of(files, files.segment(bucketId, lastMissing));
-        for (PartitionLog before : logsBefore(segmentNumber).values()) {
-            Position position = after == null ? null : after.of(before.partitionId());
-            if (position == null) {
-                report(before.partitionId(), file + " is missing, and nobody knows what it held");
-            } else if (before.misfitOf(position) != null) {
-                report(
-                        before.partitionId(),
-                        file + " is missing" + SegmentEnd.lossBetween(before, position));
-            }
-        }
-    }
-
-    /** Positions of the partitions at the beginning of a segment, as far as it can be read. */
-    private Map<Integer, PartitionLog> logsBefore(int segmentNumber) throws IOException {
+        SegmentEnd after = files.endOf(files.segment(bucketId, lastMissing));
         int last = segmentNumber - 1;
         while (last >= 0 && isMissing(last)) {
             last--;
         }
+        Replay before = new Replay(NOTHING);
         if (last >= 0) {
-            return replayFrames(last, NOTHING).replayed;
+            before.run(last, Part.WHOLE);
         }
-        Map<Integer, PartitionLog> empty = new HashMap<>();
-        logs.keySet().forEach(id -> empty.put(id, new PartitionLog(id)));
-        return empty;
+        for (int id : logs.keySet()) {
+            Position position = after == null ? null : after.positionOf(id);
+            if (position == null) {
+                report(id, file + " is missing, and nobody knows what it held");
+            } else if (!before.walk.fits(position)) {
+                report(
+                        id,
+                        file + " is missing" + lossBetween(before.walk.positionOf(id), position));
+            }
+        }
+    }
+
+    private static String lossBetween(Position last, Position next) {
+        return next.nextSequence() <= last.nextSequence()
+                ? ""
+                : ", and with it sequences %d to %d of partition %d"
+                        .formatted(
+                                last.nextSequence(), next.nextSequence() - 1, last.partitionId());
     }
 
     private void report(int partitionId, String damage) {
@@ -189,12 +198,12 @@ final class SealedSegments implements SegmentEvents {
             notes.saveIfPossible();
             return 0; // the index is rebuilt should the file come back
         }
-        return replayFrames(segmentNumber, sink).end;
+        return replay(segmentNumber, Part.WHOLE, sink);
     }
 
     @Override
     public long replay(int segmentNumber, Part part, EventSink sink) throws IOException {
-        return replayFrames(segmentNumber, part, sink).end;
+        return new Replay(sink).run(segmentNumber, part);
     }
 
     @Override
@@ -218,23 +227,6 @@ final class SealedSegments implements SegmentEvents {
         }
     }
 
-    private Replay replayFrames(int segmentNumber, EventSink sink) throws IOException {
-        return replayFrames(segmentNumber, Part.WHOLE, sink);
-    }
-
-    private Replay replayFrames(int segmentNumber, Part part, EventSink sink) throws IOException {
-        SegmentId segment = files.segment(bucketId, segmentNumber);
-        try (FrameSearch search = files.search(segment)) {
-            String file = files.device().describe(segment.dataFile());
-            Replay replay = new Replay(file, search, sink);
-            Bookmark to = part.to();
-            replay.run(part.from(), to == null ? SegmentEnd.of(files, segment) : SegmentEnd.at(to));
-            // The next start may not look here: an index that is bad now may be good then.
-            if (!notes.saveIfPossible()) haveItReadAgain(segmentNumber);
-            return replay;
-        }
-    }
-
     /** Deletes an index, so that the next start finds the damage if it cannot be noted before. */
     private void haveItReadAgain(int segmentNumber) {
         try {
@@ -245,127 +237,77 @@ final class SealedSegments implements SegmentEvents {
         }
     }
 
-    /** One pass over a segment. */
-    private final class Replay {
-        private final String file;
-        private final FrameSearch search;
+    /** One pass over a segment, or a part of it. */
+    private final class Replay implements LogWalk.Listener {
+        private final LogWalk walk = new LogWalk(logs.keySet(), this);
         private final EventSink sink;
-        private final Map<Integer, PartitionLog> replayed = new HashMap<>();
-        private final LogReplay replay;
-        private final Map<Integer, String> gaps = new HashMap<>();
-        private long end;
 
-        Replay(String file, FrameSearch search, EventSink sink) {
-            this.file = file;
-            this.search = search;
+        Replay(EventSink sink) {
             this.sink = sink;
-            logs.keySet().forEach(id -> replayed.put(id, new PartitionLog(id)));
-            this.replay = new LogReplay(file, replayed);
+        }
+
+        /** Returns the end of the frames. */
+        long run(int segmentNumber, Part part) throws IOException {
+            SegmentId segment = files.segment(bucketId, segmentNumber);
+            Bookmark from = part.from();
+            Bookmark to = part.to();
+            SegmentEnd end = to == null ? files.endOf(segment) : SegmentEnd.at(to);
+            long dataEnd = end == null ? FrameWalk.UNKNOWN_END : end.dataEnd();
+            try (FrameWalk frames = FrameWalk.upTo(files.search(segment), dataEnd)) {
+                if (from != null) {
+                    walk.beginAt(from, frames);
+                }
+                walk.read(frames);
+                logs.keySet().forEach(id -> reportLoss(id, end, frames.frame().file()));
+                walk.endSegment(end);
+                // The next start may not look here: an index that is bad now may be good then.
+                if (!notes.saveIfPossible()) haveItReadAgain(segmentNumber);
+                return dataEnd == FrameWalk.UNKNOWN_END ? frames.fileOffset() : dataEnd;
+            }
+        }
+
+        @Override
+        public boolean needsEvents() {
+            return true;
+        }
+
+        @Override
+        public boolean stopsAtLosses() {
+            return true;
+        }
+
+        @Override
+        public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+            entry.addTo(sink, partitionId);
+        }
+
+        @Override
+        public void onDamage(DamagedRange damage) {
+            LOG.error("damaged: {}", damage.problem());
         }
 
         /**
-         * Reads the segment, or a part of it.
-         *
-         * @param from null for its beginning
-         * @param known the end; null if the next segment is missing
+         * Reports a partition that may lack entries: neither a gapless read up to a known end nor a
+         * later position disproves it. If the next segment is missing, logs are compared across it.
          */
-        void run(@Nullable Bookmark from, @Nullable SegmentEnd known) throws IOException {
-            long knownEnd = known == null ? UNKNOWN_LENGTH : known.dataEnd();
-            boolean isEndKnown = knownEnd != UNKNOWN_LENGTH;
-            end = isEndKnown ? knownEnd : search.lengthBytes();
-            long offset = from == null ? SegmentHeader.LENGTH_BYTES : goTo(from);
-            while (offset < end) {
-                Verdict verdict = search.look(offset);
-                if (verdict == Verdict.VALID) {
-                    apply(search.frame());
-                    offset = search.frame().nextFileOffset();
-                    continue;
-                }
-                if (!isEndKnown && search.isZeroFrom(offset)) {
-                    end = offset; // as far as can be seen
-                    break;
-                }
-                long damageEnd = search.damageEnd(verdict);
-                long next = damageEnd < 0 ? end : damageEnd;
-                noteGap(offset, next);
-                offset = next;
+        private void reportLoss(int id, @Nullable SegmentEnd end, String file) {
+            String loss = walk.lossOf(id);
+            List<DamagedRange> doubts = walk.doubtsOf(id);
+            Position position = end == null ? null : end.positionOf(id);
+            boolean isProven =
+                    position != null
+                            ? walk.fits(position)
+                            : doubts.isEmpty() && (end == null || end.hasDataEnd());
+            if (loss != null) {
+                report(id, loss);
+            } else if (!isProven) {
+                report(
+                        id,
+                        doubts.isEmpty()
+                                ? "%s: nothing proves that no entries of partition %d are lost at its end"
+                                        .formatted(file, id)
+                                : doubts.getLast().problem());
             }
-            replayed.values()
-                    .forEach(log -> {
-                        report(log, known);
-                        log.endAt(
-                                known == null ? null : known.of(log.partitionId()),
-                                entry -> entry.addTo(sink, log.partitionId()));
-                    });
-        }
-
-        /** Returns the offset from which on the frames are read. */
-        private long goTo(Bookmark bookmark) throws IOException {
-            replay.restore(bookmark);
-            for (long offset : bookmark.unconfirmed()) {
-                if (search.look(offset) == Verdict.VALID) {
-                    apply(search.frame());
-                } else {
-                    noteGap(offset, offset + FrameReader.HEADER_BYTES);
-                }
-            }
-            return bookmark.fileOffset();
-        }
-
-        private void noteGap(long offset, long gapEnd) throws IOException {
-            String problem = String.valueOf(search.problemAt(offset, gapEnd).getMessage());
-            LOG.error("damaged: {}", problem);
-            FrameReader frame = search.frame();
-            if (search.look(offset) == Verdict.DAMAGED_BODY && frame.kind().isLogEntry()) {
-                PartitionLog log = replayed.get(frame.partitionId());
-                if (log != null) {
-                    log.fail(problem);
-                }
-            } else {
-                replayed.keySet()
-                        .forEach(id -> gaps.put(id, problem)); // until an entry proves otherwise
-            }
-        }
-
-        private void apply(FrameReader frame) {
-            switch (frame.kind()) {
-                case CHECKPOINT -> replay.restore(frame.checkpoint());
-                case EVENTS, ERASED, TERM_START, LOST, CONFIGURATION -> {
-                    PartitionLog log = replay.apply(frame);
-                    if (log != null) {
-                        gaps.remove(log.partitionId());
-                        log.confirmBelow(
-                                frame.watermark(), entry -> entry.addTo(sink, log.partitionId()));
-                    }
-                }
-                case DURABLE_END, FILLER, REPLICAS -> {}
-            }
-        }
-
-        private void report(PartitionLog log, @Nullable SegmentEnd known) {
-            String damage = log.damage();
-            if (damage == null && mayLackEntries(log, known)) {
-                String unproved =
-                        "%s: nothing proves that no entries of partition %d are lost at its end"
-                                .formatted(file, log.partitionId());
-                damage = gaps.getOrDefault(log.partitionId(), unproved);
-            }
-            if (damage != null) {
-                SealedSegments.this.report(log.partitionId(), damage);
-            }
-        }
-
-        /**
-         * Whether entries may be lost: neither a gapless read up to a known end nor a later
-         * position disproves it. If the next segment is missing, partitions are compared across it.
-         */
-        private boolean mayLackEntries(PartitionLog log, @Nullable SegmentEnd known) {
-            boolean isGap = gaps.containsKey(log.partitionId());
-            if (known == null) {
-                return isGap;
-            }
-            Position position = known.of(log.partitionId());
-            return position != null ? log.misfitOf(position) != null : isGap || !known.hasDataEnd();
         }
     }
 }

@@ -9,6 +9,7 @@ import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -82,11 +83,11 @@ final class SegmentEntries implements AutoCloseable {
             throws IOException {
         SegmentId segment = files.segment(bucketId, number);
         try (FrameSearch search = open(files, segment, ENTRY_CHUNK_BYTES)) {
-            if (search.look(SegmentHeader.LENGTH_BYTES) != Verdict.VALID
-                    || search.frame().kind() != FrameKind.CHECKPOINT) {
-                throw search.problemAt(SegmentHeader.LENGTH_BYTES);
+            List<Checkpoint.Position> positions = search.checkpoint();
+            if (positions == null) {
+                throw search.checkpointProblem();
             }
-            return search.frame().checkpoint();
+            return positions;
         }
     }
 
@@ -120,15 +121,16 @@ final class SegmentEntries implements AutoCloseable {
         }
         entrySearch.forget();
         hasEnded = true; // unless it gets there
-        try (FrameSearch search = open(files, segment, SCAN_CHUNK_BYTES)) {
-            FrameReader frame = search.frame();
-            while (readEnd < end && search.look(readEnd) == Verdict.VALID) {
+        try (FrameWalk frames =
+                FrameWalk.upTo(open(files, segment, SCAN_CHUNK_BYTES), end).from(readEnd)) {
+            FrameReader frame = frames.frame();
+            while (frames.nextIfValid()) {
                 if (frame.kind().isLogEntry() && frame.kind() != FrameKind.LOST) {
                     partitions
                             .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsets())
                             .put(frame.logIndex(), readEnd);
                 }
-                readEnd = frame.nextFileOffset();
+                readEnd = frames.fileOffset();
             }
         }
         hasEnded = readEnd < end;
@@ -159,7 +161,7 @@ final class SegmentEntries implements AutoCloseable {
         if (entrySearch.look(offset) != Verdict.VALID) {
             throw entrySearch.problemAt(offset);
         }
-        int length = (int) (entrySearch.frame().nextFileOffset() - offset);
+        int length = entrySearch.frame().storedBytes();
         ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
         entrySearch.frame().copyFrame(bytes);
         return new EncodedEntry(bytes.array());

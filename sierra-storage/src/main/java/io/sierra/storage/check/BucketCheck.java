@@ -2,30 +2,44 @@ package io.sierra.storage.check;
 
 import io.sierra.storage.check.Finding.Kind;
 import io.sierra.storage.check.Finding.Loss;
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexCheck;
-import io.sierra.storage.log.LogFollower;
+import io.sierra.storage.log.Gap;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Checkpoint;
-import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks one bucket, segment by segment: every frame, the logs of its partitions, and the indexes
  * against the frames. The index of one segment at a time is made for that.
  */
-final class BucketCheck {
+final class BucketCheck implements LogWalk.Listener {
     private final StoreFiles files;
     private final int bucketId;
     private final CheckListener listener;
     private final LogCheck logs;
+    private final LogWalk walk;
+    private final Set<Integer> outOfService = new HashSet<>();
     private int lastSegment;
+
+    /** Whether nothing is lost in the segment that is being read. */
+    private boolean isWhole;
+
+    /** Offset of its first damaged frame, or -1. */
+    private long firstDamage;
 
     /** Contents of the segment that is being read; null without indexes to compare. */
     private @Nullable SegmentContents contents;
@@ -55,7 +69,8 @@ final class BucketCheck {
         this.indexes = indexes;
         this.running = running;
         this.listener = listener;
-        this.logs = new LogCheck(files.partitionIds(bucketId), this::onConfirmed);
+        this.logs = new LogCheck(files, bucketId);
+        this.walk = new LogWalk(files.partitionIds(bucketId), this);
     }
 
     CheckCounts run() throws IOException {
@@ -77,37 +92,28 @@ final class BucketCheck {
 
     CheckCounts run(int segmentNumber) throws IOException {
         List<SegmentFile> list = files.segments(bucketId);
-        lastSegment = list.size() - 1;
         SegmentFile segment = list.get(segmentNumber);
-        if (segment.kind() == SegmentFile.Kind.OPEN) {
-            SegmentFile marked = files.beforeLastBookmark(segment);
-            if (marked != null && beginsWithCheckpoint(segment)) {
-                logs.adoptNextCheckpoint();
-                checkFrames(marked, files.describe(segment.id().dataFile()));
-                logs.end().forEach(listener::found);
+        SegmentFile wanted =
+                segment.kind() == SegmentFile.Kind.OPEN
+                        ? files.beforeLastBookmark(segment)
+                        : segment;
+        if (wanted != null && wanted.hasFrames() && files.checkpoint(segment.id()).isPresent()) {
+            checkFrames(wanted);
+            if (segment.hasSuccessor()) {
+                checkBeginning(list.get(segmentNumber + 1));
             }
-        } else if (segment.kind() == SegmentFile.Kind.SEALED && beginsWithCheckpoint(segment)) {
-            logs.adoptNextCheckpoint();
-            checkFrames(segment, files.describe(segment.id().dataFile()));
-            SegmentFile next = list.get(segmentNumber + 1);
-            checkBeginning(next, files.describe(next.id().dataFile()));
             logs.end().forEach(listener::found);
         }
         return new CheckCounts(1, segments, frames, events, 0, bytes);
-    }
-
-    private boolean beginsWithCheckpoint(SegmentFile segment) throws IOException {
-        try (FrameScan scan = files.scan(segment)) {
-            return scan.next() == FrameScan.Step.FRAME
-                    && scan.frame().kind() == FrameKind.CHECKPOINT;
-        }
     }
 
     /** A note is a finding of its own if the damage that it tells of has not been met. */
     private void tellNote(int partitionId, String damage) {
         String file = files.describe(SegmentId.bucketDirectory(bucketId) + "/damage.json");
         String text = "%s: partition %d is out of service: %s".formatted(file, partitionId, damage);
-        if (logs.isDamaged(partitionId)) {
+        if (outOfService.contains(partitionId)
+                || (files.partitionIds(bucketId).contains(partitionId)
+                        && !walk.isWhole(partitionId))) {
             listener.noted(text);
         } else {
             listener.found(new Finding(Kind.NOTE, file, 0, text, List.of()));
@@ -116,18 +122,18 @@ final class BucketCheck {
 
     private void check(SegmentFile segment) throws IOException {
         String file = files.describe(segment.id().dataFile());
-        int number = segment.id().segmentNumber();
         switch (segment.kind()) {
-            case SEALED -> checkFrames(segment, file);
+            case SEALED -> checkFrames(segment);
             case OPEN -> {
                 SegmentFile wanted = indexes == null ? files.beforeLastBookmark(segment) : segment;
                 if (wanted != null) {
-                    checkFrames(wanted, file);
+                    checkFrames(wanted);
                 } else {
-                    checkBeginning(segment, file);
+                    checkBeginning(segment);
                 }
             }
-            case MISSING -> logs.onBadSegment(file, number, file + stateOf(segment));
+            case MISSING ->
+                    walk.noteDamage(DamagedRange.atHead(segment.id(), file + stateOf(segment)));
             case NOT_BEGUN -> {
                 if (!running) {
                     listener.noted(
@@ -146,50 +152,39 @@ final class BucketCheck {
                 : state;
     }
 
-    private void checkFrames(SegmentFile segment, String file) throws IOException {
-        checkHeader(segment.id(), file);
-        if (indexes != null) {
-            contents = new SegmentContents(indexes.begin(segment.id().segmentNumber()));
+    private void checkFrames(SegmentFile segment) throws IOException {
+        SegmentId id = segment.id();
+        DamagedRange header = files.headerDamage(id);
+        if (header != null) {
+            walk.noteDamage(header);
         }
-        boolean whole = true;
-        long firstDamage = -1;
+        if (indexes != null) {
+            contents = new SegmentContents(indexes.begin(id.segmentNumber()));
+        }
+        isWhole = true;
+        firstDamage = -1;
         long dataEnd;
-        try (FrameScan scan = files.scan(segment, indexes == null, this::onRead)) {
-            FrameScan.Step step = scan.next();
-            whole &= checkFirst(segment.id(), scan, step);
-            for (; step != FrameScan.Step.END; step = scan.next()) {
-                if (step == FrameScan.Step.DAMAGE) {
-                    logs.onDamage(file, segment.id().segmentNumber(), scan.damage());
-                    if (firstDamage < 0) {
-                        firstDamage = scan.damage().start();
-                    }
-                    whole = false;
-                } else {
-                    whole &= onFrame(file, scan.frame());
-                }
-            }
-            dataEnd = scan.fileOffset();
-            if (scan.hasTornTail() && !running) {
+        try (FrameWalk all = files.walk(segment, indexes == null, this::onRead)) {
+            walk.read(all);
+            dataEnd = all.fileOffset();
+            if (all.hasTornTail() && !running) {
                 listener.noted(
                         "%s at offset %d: an unfinished write that was never synced; the next start cuts it"
-                                .formatted(file, dataEnd));
+                                .formatted(all.frame().file(), dataEnd));
             }
         }
         if (firstDamage >= 0) {
-            listener.metDamage(segment.id(), firstDamage);
+            listener.metDamage(id, firstDamage);
         }
-        logs.endSegment(
-                segment.kind() == SegmentFile.Kind.SEALED ? checkpointBehind(segment) : null);
+        walk.endSegment(
+                segment.hasSuccessor()
+                        ? SegmentEnd.of(files.device(), id, files.meta().storeId())
+                        : null);
         segments++;
-        checkIndex(segment, dataEnd, whole);
+        checkIndex(segment, dataEnd);
     }
 
-    /**
-     * Checks the index of a segment.
-     *
-     * @param whole whether nothing of the segment is damaged
-     */
-    private void checkIndex(SegmentFile segment, long dataEnd, boolean whole) throws IOException {
+    private void checkIndex(SegmentFile segment, long dataEnd) throws IOException {
         if (indexes == null || contents == null) {
             verifyIndex(segment);
             return;
@@ -200,28 +195,22 @@ final class BucketCheck {
             indexes.noteLost(segment.id().segmentNumber(), contents.lostEvents());
         }
         if (segment.kind() == SegmentFile.Kind.SEALED) {
-            indexes.compare(contents.index(), dataEnd, whole && contents.fits());
+            indexes.compare(contents.index(), dataEnd, isWhole && contents.fits());
         } else {
             indexes.addOpen(contents.index());
         }
     }
 
     /** Reads a segment's checkpoint, which tells the last entries before it. */
-    private void checkBeginning(SegmentFile segment, String file) throws IOException {
-        try (FrameScan scan = files.scan(segment)) {
-            if (scan.next() == FrameScan.Step.FRAME
-                    && scan.frame().kind() == FrameKind.CHECKPOINT) {
-                logs.onCheckpoint(file, segment.id().segmentNumber(), scan.frame());
-            }
+    private void checkBeginning(SegmentFile segment) throws IOException {
+        if (!segment.hasFrames()) {
+            return;
         }
-    }
-
-    private @Nullable List<Checkpoint.Position> checkpointBehind(SegmentFile segment)
-            throws IOException {
-        try {
-            return files.checkpoint(segment.id().next()).orElse(null);
-        } catch (NoSuchFileException _) {
-            return null;
+        try (FrameSearch search = files.lookInto(segment.id())) {
+            if (search.checkpoint() != null) {
+                walk.follow(search.frame());
+                frames--; // counted with its segment only
+            }
         }
     }
 
@@ -230,77 +219,84 @@ final class BucketCheck {
         listener.read(lengthBytes);
     }
 
-    private void checkHeader(SegmentId id, String file) throws IOException {
-        try {
-            SegmentHeader header = files.header(id);
-            if (!header.isOfStore(files.meta().storeId())) {
-                logs.onBadSegment(
-                        file,
-                        id.segmentNumber(),
-                        "%s at offset 0: store id should be %s but is that of another store"
-                                .formatted(file, files.meta().storeId()));
-            }
-        } catch (CorruptSegmentException e) {
-            logs.onBadSegment(file, id.segmentNumber(), String.valueOf(e.getMessage()));
-        } catch (NoSuchFileException _) {
-            logs.onBadSegment(file, id.segmentNumber(), file + " is missing");
-        }
+    @Override
+    public boolean needsEvents() {
+        return indexes != null;
     }
 
-    private boolean checkFirst(SegmentId id, FrameScan scan, FrameScan.Step step) {
-        if (step == FrameScan.Step.FRAME && scan.frame().kind() != FrameKind.CHECKPOINT) {
-            logs.onBadSegment(
-                    scan.file(),
-                    id.segmentNumber(),
-                    "%s at offset %d: first frame should be CHECKPOINT but is %s"
-                            .formatted(
-                                    scan.file(), scan.frame().fileOffset(), scan.frame().kind()));
-            return false;
+    @Override
+    public void onFrame(FrameReader frame) {
+        boolean isCheckpoint = frame.kind() == FrameKind.CHECKPOINT;
+        if (isCheckpoint) {
+            frame.checkpoint().forEach(position -> onPosition(frame, position));
+        } else if (frame.fileOffset() == SegmentHeader.LENGTH_BYTES) {
+            walk.noteDamage(
+                    DamagedRange.atHead(
+                            frame.segment(),
+                            "%s at offset %d: first frame should be CHECKPOINT but is %s"
+                                    .formatted(frame.file(), frame.fileOffset(), frame.kind())));
         }
-        return true;
-    }
-
-    private boolean onFrame(String file, FrameReader frame) {
+        if (frame.kind().isLogEntry()) {
+            isWhole &= isOfBucket(frame, frame.partitionId());
+        }
+        if (frame.kind() == FrameKind.LOST) {
+            Loss loss = new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
+            listener.noted(
+                    "%s at offset %d: lost, as was accepted: %s"
+                            .formatted(frame.file(), frame.fileOffset(), loss));
+        }
         frames++;
-        int segment = frame.segment().segmentNumber();
-        return switch (frame.kind()) {
-            case CHECKPOINT -> {
-                logs.onCheckpoint(file, segment, frame);
-                yield true;
-            }
-            case EVENTS, ERASED, TERM_START, CONFIGURATION ->
-                    logs.onEntry(file, segment, frame, keptOf(frame));
-            case LOST -> {
-                noteLost(file, frame);
-                yield logs.onEntry(file, segment, frame, keptOf(frame));
-            }
-            case DURABLE_END, FILLER, REPLICAS -> true;
-        };
     }
 
-    /** Notes a loss that was accepted, and so is no damage. */
-    private void noteLost(String file, FrameReader frame) {
-        Loss loss = new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
-        listener.noted(
-                "%s at offset %d: lost, as was accepted: %s"
-                        .formatted(file, frame.fileOffset(), loss));
+    private void onPosition(FrameReader checkpoint, Checkpoint.Position position) {
+        int id = position.partitionId();
+        // A check of one segment knows the marks that it begins with.
+        if (isOfBucket(checkpoint, id)
+                && position.damaged()
+                && outOfService.add(id)
+                && frames > 0
+                && walk.isWhole(id)) {
+            logs.onProblem(
+                    checkpoint,
+                    "partition %d is out of service: it has lost entries in an older segment"
+                            .formatted(id));
+        }
     }
 
-    /** Without indexes to compare only the number of events matters. */
-    private LogFollower.Entry keptOf(FrameReader frame) {
-        return indexes == null && frame.kind() != FrameKind.LOST
-                ? LogFollower.Place.of(frame)
-                : UnconfirmedEntry.of(frame);
+    private boolean isOfBucket(FrameReader frame, int partitionId) {
+        boolean isOfBucket =
+                partitionId >= 0
+                        && partitionId < files.meta().partitionCount()
+                        && partitionId % files.meta().bucketCount() == bucketId;
+        if (!isOfBucket) {
+            logs.onProblem(frame, "partition %d is not in this bucket".formatted(partitionId));
+        }
+        return isOfBucket;
     }
 
-    private void onConfirmed(int partitionId, LogFollower.Entry entry) {
-        if (entry instanceof UnconfirmedEntry withEvents) {
-            if (contents != null) {
-                withEvents.addTo(contents, partitionId);
-            }
-        } else {
+    @Override
+    public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+        if (contents != null) {
+            entry.addTo(contents, partitionId);
+        } else if (entry.lost() == null) {
             events += entry.endSequence() - entry.firstSequence();
         }
+    }
+
+    @Override
+    public void onDamage(DamagedRange damage) {
+        logs.onDamage(damage);
+        isWhole = false;
+        if (firstDamage < 0 && damage.start() > 0) {
+            firstDamage = damage.start();
+        }
+    }
+
+    @Override
+    public void onGap(Gap gap) {
+        logs.onGap(gap);
+        // A gap at a checkpoint is a loss of the segment before.
+        isWhole &= FrameLocation.fileOffset(gap.location()) == SegmentHeader.LENGTH_BYTES;
     }
 
     private void verifyIndex(SegmentFile segment) throws IOException {

@@ -1,5 +1,6 @@
 package io.sierra.storage.check;
 
+import io.sierra.storage.segment.DamagedRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,4 +23,19 @@ public record Damage(long start, long end, String problem, @Nullable LostFrame h
      */
     public record LostFrame(
             int partitionId, long lastLogIndex, long firstSequence, long endSequence) {}
+
+    static Damage of(DamagedRange range) {
+        DamagedRange.Header entry = range.entry();
+        return new Damage(
+                range.start(),
+                range.end(),
+                range.problem(),
+                entry == null
+                        ? null
+                        : new LostFrame(
+                                entry.partitionId(),
+                                entry.lastLogIndex(),
+                                entry.firstSequence(),
+                                entry.endSequence()));
+    }
 }

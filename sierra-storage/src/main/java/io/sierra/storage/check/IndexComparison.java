@@ -11,10 +11,10 @@ import io.sierra.storage.index.IndexCheck.Run;
 import io.sierra.storage.index.ScannedIndex;
 import io.sierra.storage.index.Sources;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.io.Scratch;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,9 +35,6 @@ import org.jspecify.annotations.Nullable;
 final class IndexComparison implements AutoCloseable {
     /** Limit of reports; more of them would not help. */
     static final int MAX_REPORTED_STREAMS = 1_000;
-
-    /** Most frames that are looked up for the name of a stream are shorter. */
-    private static final int FRAME_READ_BYTES = 16 << 10;
 
     private final StoreFiles files;
     private final int bucketId;
@@ -309,26 +307,19 @@ final class IndexComparison implements AutoCloseable {
     private record StreamAt(StreamId streamId, int partitionId, String file, long fileOffset) {}
 
     private @Nullable StreamAt streamAt(long location, StreamKey key) throws IOException {
-        SegmentFile segment = files.segments(bucketId).get(FrameLocation.segmentNumber(location));
-        String path = segment.id().dataFile();
-        FileWindow window =
-                new FileWindow(files.device().openForReading(path), _ -> {}, FRAME_READ_BYTES);
-        try (FrameScan scan =
-                new FrameScan(segment.id(), files.describe(path), window, segment.dataEnd())) {
-            scan.moveTo(FrameLocation.fileOffset(location));
-            if (scan.next() != FrameScan.Step.FRAME || !scan.frame().kind().hasEvents()) {
-                return null;
-            }
-            FrameReader frame = scan.frame();
-            while (frame.nextEvent()) {
-                StreamId streamId = frame.streamId();
-                if (StreamKey.of(streamId, frame.partitionId()).equals(key)) {
-                    return new StreamAt(
-                            streamId, frame.partitionId(), scan.file(), frame.fileOffset());
-                }
-            }
-            return null;
-        }
+        return eventsAt(
+                        location,
+                        event ->
+                                StreamKey.of(event.streamId(), event.partitionId()).equals(key)
+                                        ? new StreamAt(
+                                                event.streamId(),
+                                                event.partitionId(),
+                                                event.file(),
+                                                event.fileOffset())
+                                        : null)
+                .stream()
+                .findFirst()
+                .orElse(null);
     }
 
     private void checkPair(long location, long laterLocation) throws IOException {
@@ -357,25 +348,36 @@ final class IndexComparison implements AutoCloseable {
     }
 
     private List<EventAt> eventsAt(long location) throws IOException {
-        SegmentFile segment = files.segments(bucketId).get(FrameLocation.segmentNumber(location));
-        List<EventAt> events = new ArrayList<>();
-        try (FrameScan scan = files.scan(segment)) {
-            scan.moveTo(FrameLocation.fileOffset(location));
-            if (scan.next() == FrameScan.Step.FRAME) {
-                FrameReader frame = scan.frame();
-                while (frame.nextEvent()) {
-                    events.add(
-                            new EventAt(
-                                    scan.file(),
-                                    frame.fileOffset(),
-                                    frame.partitionId(),
-                                    frame.partitionSequence(),
-                                    frame.eventIdMostSignificantBits(),
-                                    frame.eventIdLeastSignificantBits()));
+        return eventsAt(
+                location,
+                event ->
+                        new EventAt(
+                                event.file(),
+                                event.fileOffset(),
+                                event.partitionId(),
+                                event.partitionSequence(),
+                                event.eventIdMostSignificantBits(),
+                                event.eventIdLeastSignificantBits()));
+    }
+
+    /** What a function makes of the events in a frame, but for nulls; nothing if it is damaged. */
+    private <T> List<T> eventsAt(long location, Function<FrameReader, @Nullable T> function)
+            throws IOException {
+        List<T> results = new ArrayList<>();
+        try (FrameSearch search =
+                files.lookInto(files.segment(bucketId, FrameLocation.segmentNumber(location)))) {
+            boolean isThere =
+                    search.look(FrameLocation.fileOffset(location)) == FrameReader.Verdict.VALID;
+            while (isThere && search.frame().nextEvent()) {
+                T result = function.apply(search.frame());
+                if (result != null) {
+                    results.add(result);
                 }
             }
+        } catch (NoSuchFileException _) {
+            // reported with its segment
         }
-        return events;
+        return results;
     }
 
     private void reportTwice(EventAt event, EventAt other) {

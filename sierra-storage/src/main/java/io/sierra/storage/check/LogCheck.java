@@ -1,41 +1,34 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.check.Damage.LostFrame;
 import io.sierra.storage.check.Finding.Kind;
 import io.sierra.storage.check.Finding.Loss;
 import io.sierra.storage.check.Finding.LostVersions;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.log.LogFollower;
-import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.log.Gap;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentHeader;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 
 /**
- * Follows the logs of a bucket's partitions through all segments: index, sequence, term and chain
- * of each entry, and what the checkpoints say. Missing entries are attributed to the damage that
- * was met on the way, if there was any.
+ * Gathers what a walk finds wrong in a bucket, and attributes missing events and versions to the
+ * damage that has taken them.
  */
 final class LogCheck {
     /** Limit for each finding; further streams are counted. */
     private static final int MAX_NAMED_STREAMS = 20;
 
-    private static final int ANY_PARTITION = -1;
-
-    private final Map<Integer, PartitionState<LogFollower.Entry>> states = new HashMap<>();
-
     /** Lost events of each partition that are not attributed to a stream yet. */
     private final Map<Integer, Long> unnamedEvents = new HashMap<>();
 
     private final List<OpenFinding> findings = new ArrayList<>();
-    private final Set<Integer> outOfService = new HashSet<>();
-    private boolean adoptsNextCheckpoint;
+    private final Map<DamagedRange, OpenFinding> causes = new HashMap<>();
+    private final StoreFiles files;
+    private final int bucketId;
 
     /** A finding whose losses are not known before later entries have been seen. */
     private static final class OpenFinding {
@@ -43,33 +36,14 @@ final class LogCheck {
         final long location;
         final String problem;
 
-        /** Partition whose entries it may have taken, or {@link #ANY_PARTITION}. */
-        final int partitionId;
-
-        final @Nullable LostFrame header;
         final List<Loss> losses = new ArrayList<>();
         final List<LostVersions> versions = new ArrayList<>();
         long moreStreams;
 
-        OpenFinding(String file, long location, String problem, int partitionId) {
+        OpenFinding(String file, long location, String problem) {
             this.file = file;
             this.location = location;
             this.problem = problem;
-            this.partitionId = partitionId;
-            this.header = null;
-        }
-
-        /** If the header of a damaged frame can be read, only this frame was there. */
-        OpenFinding(String file, long location, Damage damage) {
-            this.file = file;
-            this.location = location;
-            this.problem = damage.problem();
-            this.header = damage.header();
-            this.partitionId = header == null ? ANY_PARTITION : header.partitionId();
-        }
-
-        boolean mayHold(int id) {
-            return partitionId == ANY_PARTITION || partitionId == id;
         }
 
         boolean isBetween(long after, long before) {
@@ -92,177 +66,61 @@ final class LogCheck {
         }
     }
 
-    /** Takes the entries that are part of the log of a partition, in their order. */
-    interface Entries {
-        /** An entry of this partition is confirmed. */
-        void confirmed(int partitionId, LogFollower.Entry entry);
+    LogCheck(StoreFiles files, int bucketId) {
+        this.files = files;
+        this.bucketId = bucketId;
     }
 
-    LogCheck(List<Integer> partitionIds, Entries entries) {
-        partitionIds.forEach(id ->
-                states.put(id, new PartitionState<>(id, entry -> entries.confirmed(id, entry))));
+    void onDamage(DamagedRange damage) {
+        long head = FrameLocation.pack(damage.segmentNumber(), 0);
+        boolean goesOnFromHeader =
+                damage.start() == SegmentHeader.LENGTH_BYTES
+                        && damage.entry() == null
+                        && !findings.isEmpty()
+                        && findings.getLast().location == head;
+        causes.put(
+                damage,
+                goesOnFromHeader
+                        ? findings.getLast()
+                        : add(
+                                FrameLocation.pack(damage.segmentNumber(), damage.start()),
+                                damage.problem()));
     }
 
-    /** Damage in a segment. */
-    void onDamage(String file, int segment, Damage damage) {
-        long location = locationOf(segment, damage.start());
-        if (goesOnFromHeader(location, damage)) {
-            return;
-        }
-        findings.add(new OpenFinding(file, location, damage));
-    }
-
-    /** Whether the damage begins right after a bad header, and so is the same damage. */
-    private boolean goesOnFromHeader(long location, Damage damage) {
-        return damage.start() == SegmentHeader.LENGTH_BYTES
-                && damage.header() == null
-                && !findings.isEmpty()
-                && findings.getLast().location
-                        == locationOf(FrameLocation.segmentNumber(location), 0);
-    }
-
-    /** Something is wrong with a segment as a whole, or with its beginning. */
-    void onBadSegment(String file, int segment, String problem) {
-        findings.add(new OpenFinding(file, locationOf(segment, 0), problem, ANY_PARTITION));
-    }
-
-    /** Skips all entries before the first segment that will be seen. */
-    void adoptNextCheckpoint() {
-        adoptsNextCheckpoint = true;
-    }
-
-    /** The beginning of a segment. */
-    void onCheckpoint(String file, int segment, FrameReader frame) {
-        long location = locationOf(segment, frame.fileOffset());
-        if (adoptsNextCheckpoint) {
-            adoptsNextCheckpoint = false;
-            frame.checkpoint().forEach(position -> adopt(position, location));
-            return;
-        }
-        Set<Integer> named = new HashSet<>();
-        for (Checkpoint.Position position : frame.checkpoint()) {
-            named.add(position.partitionId());
-            onPosition(file, location, position);
-        }
-        states.forEach((id, state) -> {
-            if (!state.isEmpty() && !named.contains(id) && !outOfService.contains(id)) {
-                String problem = "partition %d has entries but no position".formatted(id);
-                add(file, location, problem, id, null);
-            }
-        });
-    }
-
-    private void adopt(Checkpoint.Position position, long location) {
-        PartitionState<LogFollower.Entry> state = states.get(position.partitionId());
-        if (state != null) {
-            state.moveTo(position, location);
-        }
-        if (position.damaged()) {
-            outOfService.add(position.partitionId()); // known already
+    /** Attributes the missing events to the last damage before the gap, or to the gap itself. */
+    void onGap(Gap gap) {
+        long first = gap.last().nextSequence();
+        long end = gap.next().nextSequence();
+        OpenFinding cause =
+                end < first || gap.causes().isEmpty()
+                        ? addAt(gap.location(), gap.misfit())
+                        : Objects.requireNonNull(causes.get(gap.causes().getLast()));
+        if (end >= first) {
+            cause.losses.add(new Loss(gap.partitionId(), first, end));
+            unnamedEvents.merge(gap.partitionId(), end - first, Long::sum);
         }
     }
 
-    private void onPosition(String file, long location, Checkpoint.Position position) {
-        PartitionState<LogFollower.Entry> state = states.get(position.partitionId());
-        if (state == null) {
-            String problem = "partition %d is not in this bucket".formatted(position.partitionId());
-            add(file, location, problem, position.partitionId(), null);
-            return;
-        }
-        if (position.damaged()) {
-            noteOutOfService(file, location, position.partitionId());
-            return; // its position is where its loss was noticed
-        }
-        String misfit = state.misfitOf(position);
-        if (misfit != null) {
-            Loss loss = state.lossBefore(position.nextSequence());
-            add(file, location, misfit, position.partitionId(), loss);
-        }
-        state.moveTo(position, location);
+    /** Something is wrong with a valid frame. */
+    void onProblem(FrameReader frame, String problem) {
+        addAt(FrameLocation.pack(frame.segment().segmentNumber(), frame.fileOffset()), problem);
     }
 
-    /**
-     * Ends a segment after its last entry: now its confirmed entries are known.
-     *
-     * @param next checkpoint after it; null if there is none or if it cannot be read
-     */
-    void endSegment(@Nullable List<Checkpoint.Position> next) {
-        if (next == null) {
-            states.values().forEach(state -> state.endAt(null));
-            return;
-        }
-        Map<Integer, Checkpoint.Position> ends = new HashMap<>();
-        next.forEach(position -> ends.put(position.partitionId(), position));
-        states.forEach(
-                (id, state) -> state.endAt(ends.getOrDefault(id, Checkpoint.Position.none(id))));
+    private OpenFinding addAt(long location, String problem) {
+        return add(
+                location,
+                "%s at offset %d: %s"
+                        .formatted(fileAt(location), FrameLocation.fileOffset(location), problem));
     }
 
-    private void noteOutOfService(String file, long location, int partitionId) {
-        if (outOfService.add(partitionId) && !isDamaged(partitionId)) {
-            String problem =
-                    "partition %d is out of service: it has lost entries in an older segment"
-                            .formatted(partitionId);
-            findings.add(new OpenFinding(file, location, at(file, location, problem), partitionId));
-        }
+    private OpenFinding add(long location, String problem) {
+        findings.add(new OpenFinding(fileAt(location), location, problem));
+        return findings.getLast();
     }
 
-    /**
-     * Takes the next log entry in the file.
-     *
-     * @param kept part of it that is held until it is confirmed
-     * @return whether it fits
-     */
-    boolean onEntry(String file, int segment, FrameReader entry, LogFollower.Entry kept) {
-        long location = locationOf(segment, entry.fileOffset());
-        PartitionState<LogFollower.Entry> state = states.get(entry.partitionId());
-        if (state == null) {
-            String problem = "partition %d is not in this bucket".formatted(entry.partitionId());
-            add(file, location, problem, entry.partitionId(), null);
-            return false;
-        }
-        String misfit = state.misfitOf(entry);
-        if (misfit != null) {
-            Loss loss = state.lossBefore(entry.firstSequence());
-            add(file, location, misfit + ": entries are missing", entry.partitionId(), loss);
-        }
-        state.moveBehind(entry, kept, location);
-        return misfit == null;
-    }
-
-    /** Attributes a loss to the last damage after the partition's last entry, or to itself. */
-    private void add(
-            String file, long location, String problem, int partitionId, @Nullable Loss loss) {
-        OpenFinding cause = loss == null ? null : causeOf(loss, location);
-        if (cause == null) {
-            cause = new OpenFinding(file, location, at(file, location, problem), partitionId);
-            findings.add(cause);
-        }
-        if (loss != null) {
-            cause.losses.add(loss);
-            unnamedEvents.merge(
-                    loss.partitionId(), loss.endSequence() - loss.firstSequence(), Long::sum);
-        }
-    }
-
-    private @Nullable OpenFinding causeOf(Loss loss, long before) {
-        PartitionState<LogFollower.Entry> state = states.get(loss.partitionId());
-        long after = state == null ? FrameLocation.NONE : state.lastLocation();
-        for (OpenFinding finding : findings.reversed()) {
-            if (finding.isBetween(after, before) && finding.mayHold(loss.partitionId())) {
-                return finding;
-            }
-        }
-        return null;
-    }
-
-    /** Whether a damage that has been met has taken entries of a partition, or may have. */
-    boolean isDamaged(int partitionId) {
-        PartitionState<LogFollower.Entry> state = states.get(partitionId);
-        long after = state == null ? FrameLocation.NONE : state.lastLocation();
-        return findings.stream()
-                .anyMatch(finding ->
-                        finding.losses.stream().anyMatch(loss -> loss.partitionId() == partitionId)
-                                || (finding.location > after && finding.mayHold(partitionId)));
+    private String fileAt(long location) {
+        return files.describe(
+                files.segment(bucketId, FrameLocation.segmentNumber(location)).dataFile());
     }
 
     /**
@@ -295,38 +153,24 @@ final class LogCheck {
 
     /** All findings, when the last entry has been seen. */
     List<Finding> end() {
-        List<Finding> ended = new ArrayList<>();
-        for (OpenFinding finding : findings) {
-            addLossOfHeader(finding);
-            ended.add(
-                    new Finding(
-                            Kind.DATA,
-                            finding.file,
-                            FrameLocation.fileOffset(finding.location),
-                            finding.problem,
-                            finding.losses,
-                            finding.versions,
-                            finding.moreStreams));
-        }
-        return ended;
-    }
-
-    /** Adds a partition's last entry if it is lost: no later entry shows that loss. */
-    private static void addLossOfHeader(OpenFinding finding) {
-        LostFrame header = finding.header;
-        if (header != null
-                && finding.losses.stream()
-                        .noneMatch(l -> l.partitionId() == header.partitionId())) {
-            finding.losses.add(
-                    new Loss(header.partitionId(), header.firstSequence(), header.endSequence()));
-        }
-    }
-
-    private static long locationOf(int segment, long fileOffset) {
-        return FrameLocation.pack(segment, fileOffset & -FrameLocation.ALIGNMENT_BYTES);
-    }
-
-    private static String at(String file, long location, String problem) {
-        return "%s at offset %d: %s".formatted(file, FrameLocation.fileOffset(location), problem);
+        causes.forEach((damage, finding) -> {
+            // The loss of a partition's last entry shows in no later one.
+            DamagedRange.Header entry = damage.entry();
+            if (entry != null && finding.losses.isEmpty()) {
+                finding.losses.add(
+                        new Loss(entry.partitionId(), entry.firstSequence(), entry.endSequence()));
+            }
+        });
+        return findings.stream()
+                .map(finding ->
+                        new Finding(
+                                Kind.DATA,
+                                finding.file,
+                                FrameLocation.fileOffset(finding.location),
+                                finding.problem,
+                                finding.losses,
+                                finding.versions,
+                                finding.moreStreams))
+                .toList();
     }
 }

@@ -1,8 +1,11 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.index.EventSink;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -35,18 +38,55 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Damag
      * @param events takes all that are in the logs
      */
     public static LogEnd scan(FrameScan scan, @Nullable EventSink events) throws IOException {
-        LogEnds ends = new LogEnds(List.of(), events);
-        List<Damage> damages = new ArrayList<>();
+        Reader reader = new Reader(events);
         try (scan) {
-            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
-                if (step == Step.FRAME) {
-                    ends.follow(scan.frame());
-                } else {
-                    damages.add(scan.damage());
+            reader.walk.read(scan.frames);
+        }
+        reader.walk.endSegment(null);
+        return reader.endAt(scan.fileOffset());
+    }
+
+    /** Follows whichever partitions a segment has. */
+    static final class Reader implements LogWalk.Listener {
+        final LogWalk walk = new LogWalk(List.of(), this);
+        private final @Nullable EventSink events;
+        private final List<Damage> damages = new ArrayList<>();
+
+        Reader(@Nullable EventSink events) {
+            this.events = events;
+        }
+
+        LogEnd endAt(long fileOffset) {
+            return new LogEnd(
+                    Math.max(fileOffset, SegmentHeader.LENGTH_BYTES),
+                    walk.positions(),
+                    List.copyOf(damages));
+        }
+
+        @Override
+        public boolean needsEvents() {
+            return events != null;
+        }
+
+        @Override
+        public void onFrame(FrameReader frame) {
+            walk.followAllIn(frame);
+        }
+
+        @Override
+        public void onDamage(DamagedRange damage) {
+            damages.add(Damage.of(damage));
+        }
+
+        @Override
+        public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+            try {
+                if (events != null) {
+                    entry.addTo(events, partitionId);
                 }
+            } catch (IllegalArgumentException _) {
+                return; // it does not fit after a damaged place; a start leaves it out too
             }
-            long end = Math.max(scan.fileOffset(), SegmentHeader.LENGTH_BYTES);
-            return new LogEnd(end, ends.end(), damages);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.check.Finding.Loss;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.log.LogFollower;
 import io.sierra.storage.segment.Checkpoint;
@@ -13,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  * after an entry that does not fit, once that has been told.
  *
  * @param <E> part of an entry that is kept until it is confirmed
+ * @deprecated {@link io.sierra.storage.log.LogWalk} follows all logs of a bucket
  */
+@Deprecated
 public final class PartitionState<E extends LogFollower.Entry> {
     private final LogFollower<E> log;
     private final Consumer<? super E> confirmed;
@@ -57,13 +58,6 @@ public final class PartitionState<E extends LogFollower.Entry> {
         return log.misfitOf(position);
     }
 
-    /** Loss if the log goes on with this sequence; null if nothing can be told. */
-    @Nullable Loss lossBefore(long sequence) {
-        return sequence >= log.nextSequence()
-                ? new Loss(log.partitionId(), log.nextSequence(), sequence)
-                : null;
-    }
-
     /**
      * Goes on after an entry, whether it fits or not.
      *
@@ -87,14 +81,6 @@ public final class PartitionState<E extends LogFollower.Entry> {
         log.moveTo(position);
         damaged = position.damaged();
         lastLocation = location;
-    }
-
-    /**
-     * Ends the log of a segment at the confirmed end that the next checkpoint tells, if that is
-     * possible, or else after its last entry.
-     */
-    void endAt(Checkpoint.@Nullable Position position) {
-        log.endAt(position, confirmed);
     }
 
     /** End of the log, as a checkpoint tells it. */

@@ -1,5 +1,6 @@
 package io.sierra.storage.check;
 
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
 import java.util.List;
 
@@ -14,7 +15,7 @@ import java.util.List;
 public record SegmentFile(
         SegmentId id, Kind kind, long dataEnd, long lengthBytes, List<String> indexFiles) {
     /** The end has to be found by reading. */
-    public static final long UNKNOWN_END = -1;
+    public static final long UNKNOWN_END = FrameWalk.UNKNOWN_END;
 
     /** Role of a segment in its bucket. */
     public enum Kind {
@@ -35,6 +36,11 @@ public record SegmentFile(
     /** Most bytes of the data file that there are to read. */
     public long dataBytes() {
         return dataEnd == UNKNOWN_END ? lengthBytes : dataEnd;
+    }
+
+    /** The same segment with another end. */
+    public SegmentFile endingAt(long end) {
+        return new SegmentFile(id, kind, end, lengthBytes, indexFiles);
     }
 
     /** Whether there are frames to be read. */

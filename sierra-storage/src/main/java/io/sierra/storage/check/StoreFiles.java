@@ -10,12 +10,13 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.FileWindow;
+import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameKind;
-import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -184,7 +185,7 @@ public final class StoreFiles implements AutoCloseable {
         } else {
             kind = length > 0 ? Kind.SEALED : Kind.MISSING;
         }
-        long dataEnd = kind == Kind.SEALED ? previousDataEnd(id.next()) : SegmentFile.UNKNOWN_END;
+        long dataEnd = kind == Kind.SEALED ? dataEnd(id) : SegmentFile.UNKNOWN_END;
         return new SegmentFile(id, kind, dataEnd, length, indexFiles(id));
     }
 
@@ -235,33 +236,41 @@ public final class StoreFiles implements AutoCloseable {
 
     /** Positions of a bucket's partitions when a segment began; empty if unreadable. */
     public Optional<List<Checkpoint.Position>> checkpoint(SegmentId id) throws IOException {
-        try (FrameScan scan = newScan(id, SegmentFile.UNKNOWN_END, false, _ -> {})) {
-            boolean found =
-                    scan.next() == FrameScan.Step.FRAME
-                            && scan.frame().fileOffset() == SegmentHeader.LENGTH_BYTES
-                            && scan.frame().kind() == FrameKind.CHECKPOINT;
-            return found ? Optional.of(scan.frame().checkpoint()) : Optional.empty();
+        try (FrameSearch search = lookInto(id)) {
+            return Optional.ofNullable(search.checkpoint());
+        }
+    }
+
+    /** A search for single frames of a segment. */
+    public FrameSearch lookInto(SegmentId id) throws IOException {
+        DeviceFile file = device.openForReading(id.dataFile());
+        return new FrameSearch(
+                id, describe(id.dataFile()), new FileWindow(file, _ -> {}, Device.MAX_BLOCK_BYTES));
+    }
+
+    /**
+     * Exclusive end of a segment's frames by the next header, or {@link SegmentFile#UNKNOWN_END}.
+     */
+    public long dataEnd(SegmentId id) throws IOException {
+        return SegmentEnd.dataEndOf(device, id, meta.storeId());
+    }
+
+    /** The damage of a segment's header; null if it is as written, and of this store. */
+    public @Nullable DamagedRange headerDamage(SegmentId id) throws IOException {
+        try {
+            SegmentHeader.read(device, id, meta.storeId());
+            return null;
+        } catch (CorruptSegmentException e) {
+            return DamagedRange.atHead(id, String.valueOf(e.getMessage()));
+        } catch (NoSuchFileException _) {
+            return DamagedRange.atHead(id, describe(id.dataFile()) + " is missing");
         }
     }
 
     /** Time of the last erasure in a segment; 0 if there was none, or if that is unreadable. */
     public long erasedNanos(SegmentId id) throws IOException {
-        try (FrameSearch search = new FrameSearch(id, device.openForReading(id.dataFile()))) {
-            return search.look(SegmentHeader.LENGTH_BYTES) == Verdict.VALID
-                            && search.frame().kind() == FrameKind.CHECKPOINT
-                    ? search.frame().erasedNanos()
-                    : 0;
-        }
-    }
-
-    private long previousDataEnd(SegmentId next) throws IOException {
-        try {
-            SegmentHeader header = header(next);
-            return header.isOfStore(meta.storeId())
-                    ? header.previousDataEnd()
-                    : SegmentFile.UNKNOWN_END;
-        } catch (CorruptSegmentException | NoSuchFileException _) {
-            return SegmentFile.UNKNOWN_END;
+        try (FrameSearch search = lookInto(id)) {
+            return search.checkpoint() == null ? 0 : search.frame().erasedNanos();
         }
     }
 
@@ -331,10 +340,7 @@ public final class StoreFiles implements AutoCloseable {
     /** The frames of an open segment that no start reads any more; null if there are none. */
     @Nullable SegmentFile beforeLastBookmark(SegmentFile open) throws IOException {
         long end = provenEnd(open.id());
-        return end == 0
-                ? null
-                : new SegmentFile(
-                        open.id(), open.kind(), end, open.lengthBytes(), open.indexFiles());
+        return end == 0 ? null : open.endingAt(end);
     }
 
     private long provenEnd(SegmentId id) throws IOException {
@@ -356,25 +362,31 @@ public final class StoreFiles implements AutoCloseable {
      */
     public FrameScan scan(SegmentFile segment, boolean uncached, LongConsumer bytesRead)
             throws IOException {
-        return newScan(segment.id(), segment.dataEnd(), uncached, bytesRead);
+        return new FrameScan(walk(segment, uncached, bytesRead));
     }
 
-    private FrameScan newScan(SegmentId id, long dataEnd, boolean uncached, LongConsumer bytesRead)
+    /** The same for a {@link io.sierra.storage.log.LogWalk}. */
+    public FrameWalk walk(SegmentFile segment, LongConsumer bytesRead) throws IOException {
+        return walk(segment, /* uncached= */ false, bytesRead);
+    }
+
+    FrameWalk walk(SegmentFile segment, boolean uncached, LongConsumer bytesRead)
             throws IOException {
-        long unread = dataEnd == SegmentFile.UNKNOWN_END ? unreadOffset(id) : -1;
-        long provenEnd = dataEnd == SegmentFile.UNKNOWN_END ? provenEnd(id) : 0;
+        SegmentId id = segment.id();
+        boolean isNewest = !segment.hasSuccessor() && segment.dataEnd() == SegmentFile.UNKNOWN_END;
+        long unread = isNewest ? unreadOffset(id) : -1;
+        long provenEnd = isNewest ? provenEnd(id) : 0;
         String path = id.dataFile();
         DeviceFile file =
                 uncached ? device.openUncachedForReading(path) : device.openForReading(path);
-        FrameScan scan =
-                new FrameScan(
+        FrameSearch search =
+                new FrameSearch(
                         id,
                         describe(path),
-                        new FileWindow(file, bytesRead, FileWindow.CHUNK_BYTES),
-                        dataEnd);
-        scan.expectLossFrom(unread);
-        scan.expectFramesUpTo(provenEnd);
-        return scan;
+                        new FileWindow(file, bytesRead, FileWindow.CHUNK_BYTES));
+        search.expectLossFrom(unread);
+        search.expectFramesUpTo(provenEnd);
+        return isNewest ? FrameWalk.ofNewest(search) : FrameWalk.upTo(search, segment.dataEnd());
     }
 
     /** Releases the lock if this has it. */

@@ -1,10 +1,12 @@
 package io.sierra.storage.erase;
 
-import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
+import java.util.Objects;
 
 /**
  * Bytes of a segment that do not verify, and from which nothing can be erased.
@@ -36,19 +38,22 @@ public record DamagedPart(long start, long end, String problem, int partitionId)
      */
     public static DamagedPart at(FrameSearch search, long start, Verdict verdict, long dataEnd)
             throws IOException {
-        int partitionId = UNKNOWN;
-        if (verdict == Verdict.DAMAGED_BODY) {
-            partitionId = search.frame().kind().hasEvents() ? search.frame().partitionId() : NONE;
+        FrameWalk frames = FrameWalk.upTo(search, dataEnd).from(start);
+        frames.next();
+        return of(Objects.requireNonNull(frames.damage()), search);
+    }
+
+    /** The same for damage that a walk has met. */
+    static DamagedPart of(DamagedRange damage, FrameSearch search) throws IOException {
+        if (damage.start() == SegmentHeader.LENGTH_BYTES
+                || damage.end() > search.lengthBytes()
+                || search.window().problemIn(damage.start(), damage.end()) != null) {
+            throw search.problemAt(damage.start(), damage.end());
         }
-        long next = search.damageEnd(verdict);
-        long end = next < 0 ? dataEnd : Math.min(next, dataEnd);
-        CorruptSegmentException problem = search.problemAt(start, end);
-        if (start == SegmentHeader.LENGTH_BYTES
-                || end > search.lengthBytes()
-                || search.window().problemIn(start, end) != null) {
-            throw problem;
-        }
-        return new DamagedPart(start, end, String.valueOf(problem.getMessage()), partitionId);
+        DamagedRange.Header header = damage.header();
+        int partitionId =
+                header == null ? UNKNOWN : header.kind().hasEvents() ? header.partitionId() : NONE;
+        return new DamagedPart(damage.start(), damage.end(), damage.problem(), partitionId);
     }
 
     /** Whether a frame that begins here is part of it. */

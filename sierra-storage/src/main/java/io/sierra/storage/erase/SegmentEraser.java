@@ -6,13 +6,14 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.PackedFile;
 import io.sierra.storage.io.PackedWriter;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameEraser;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -98,34 +99,33 @@ public final class SegmentEraser {
      * @param dataEnd exclusive end of its frames
      */
     public boolean isNeeded(DeviceFile source, long dataEnd) throws IOException {
-        try (FrameSearch search = PacedReading.search(segment, source, isUrgent)) {
-            FrameReader frame = search.frame();
-            long at = SegmentHeader.LENGTH_BYTES;
-            while (at < dataEnd) {
-                DamagedPart damaged = look(search, at, dataEnd);
-                if (damaged == null && changes(frame)) {
+        try (FrameWalk frames = pacedWalk(source, dataEnd)) {
+            while (frames.next()) {
+                if (damageAt(frames) == null && changes(frames.frame())) {
                     return true;
                 }
-                at = damaged == null ? frame.nextFileOffset() : damaged.end();
             }
             return false;
         }
     }
 
-    /** Moves to a frame; returns the damage in its place, or null. */
-    private @Nullable DamagedPart look(FrameSearch search, long offset, long dataEnd)
-            throws IOException {
-        Verdict verdict = search.look(offset);
-        if (verdict == Verdict.VALID) {
+    /** The damage that a walk has just met; null if it stands at a frame. */
+    private @Nullable DamagedPart damageAt(FrameWalk frames) throws IOException {
+        DamagedRange met = frames.damage();
+        if (met == null) {
             return null;
         }
         Map<Long, DamagedPart> passed = damage;
         if (passed == null) {
-            throw search.problemAt(offset);
+            throw frames.search().problemAt(met.start());
         }
-        DamagedPart part = DamagedPart.at(search, offset, verdict, dataEnd);
-        passed.put(offset, part);
+        DamagedPart part = DamagedPart.of(met, frames.search());
+        passed.put(part.start(), part);
         return part;
+    }
+
+    private FrameWalk pacedWalk(DeviceFile file, long dataEnd) {
+        return FrameWalk.upTo(PacedReading.search(segment, file, isUrgent), dataEnd);
     }
 
     private boolean changes(FrameReader frame) {
@@ -201,23 +201,22 @@ public final class SegmentEraser {
     private void write(DeviceFile source, long dataEnd, long nowNanos, Output output)
             throws IOException {
         expected = 1;
-        try (FrameSearch search = new FrameSearch(segment, source)) {
-            FrameReader frame = search.frame();
+        try (FrameWalk frames = FrameWalk.upTo(new FrameSearch(segment, source), dataEnd)) {
+            FrameReader frame = frames.frame();
             batch.clear().limit(SegmentHeader.LENGTH_BYTES);
             source.read(batch, 0);
             batch.limit(batch.capacity());
             long start = 0;
-            long at = SegmentHeader.LENGTH_BYTES;
-            while (at < dataEnd) {
-                DamagedPart damaged = look(search, at, dataEnd);
+            while (frames.next()) {
+                DamagedPart damaged = damageAt(frames);
                 if (damaged != null) {
                     output.write(batch.flip(), start);
                     copy(source, damaged, output);
-                    at = damaged.end();
-                    start = at;
+                    start = damaged.end();
                     continue;
                 }
-                int length = Math.toIntExact(frame.nextFileOffset() - at);
+                long at = frame.fileOffset();
+                int length = Math.toIntExact(frames.fileOffset() - at);
                 if (batch.remaining() < length) {
                     output.write(batch.flip(), start);
                     start = at;
@@ -227,12 +226,11 @@ public final class SegmentEraser {
                 if (at + length - start - contentEnd >= LEAST_GAP_BYTES) {
                     batch.limit(contentEnd).position(0);
                     output.write(batch, start);
-                    start = frame.nextFileOffset();
+                    start = frames.fileOffset();
                     batch.clear();
                 } else {
                     batch.put(new byte[(int) (at + length - start) - batch.position()]);
                 }
-                at += length;
             }
             output.write(batch.flip(), start);
         }
@@ -286,24 +284,19 @@ public final class SegmentEraser {
         }
     }
 
-    /** Hash of all entries and their places; closes the file. */
+    /** Hash of all entries and damaged parts with their places; closes the file. */
     private long hashOf(DeviceFile file, long dataEnd) throws IOException {
         long hash = 1;
-        try (FrameSearch search = PacedReading.search(segment, file, isUrgent)) {
-            FrameReader frame = search.frame();
-            long at = SegmentHeader.LENGTH_BYTES;
-            while (at < dataEnd) {
-                Verdict verdict = search.look(at);
-                if (verdict == Verdict.VALID) {
-                    hash = hash(hash, frame);
-                    at = frame.nextFileOffset();
-                } else {
-                    DamagedPart copied = damage == null ? null : damage.get(at);
-                    if (copied == null) {
-                        throw search.problemAt(at);
-                    }
-                    hash = hash(hash, copied);
-                    at = copied.end();
+        try (FrameWalk frames = pacedWalk(file, dataEnd)) {
+            while (frames.next()) {
+                DamagedRange met = frames.damage();
+                DamagedPart copied = met == null || damage == null ? null : damage.get(met.start());
+                if (met != null && copied == null) {
+                    throw frames.search().problemAt(met.start());
+                }
+                hash = copied == null ? hash(hash, frames.frame()) : hash(hash, copied);
+                if (copied != null) {
+                    frames.from(copied.end());
                 }
             }
         }

@@ -34,7 +34,10 @@ public final class FileWindow implements AutoCloseable {
     private final int chunkBytes;
     private final int blockBytes;
     private final List<Unreadable> unreadable = new ArrayList<>();
-    private Arena arena = Arena.ofShared();
+
+    /** Null before the first read: closing one stops all threads for a moment. */
+    private @Nullable Arena arena;
+
     private MemorySegment memory = MemorySegment.NULL;
     private MemorySegment bytes = memory;
     private long start;
@@ -139,7 +142,7 @@ public final class FileWindow implements AutoCloseable {
     private void grow(int length) {
         if (memory.byteSize() < length) {
             long lengthBytes = Math.max(length, Math.min(chunkBytes, 2 * memory.byteSize()));
-            arena.close();
+            free();
             arena = Arena.ofShared();
             memory = arena.allocate(lengthBytes, blockBytes);
         }
@@ -209,9 +212,15 @@ public final class FileWindow implements AutoCloseable {
         }
     }
 
+    private void free() {
+        if (arena != null) {
+            arena.close();
+        }
+    }
+
     @Override
     public void close() throws IOException {
-        arena.close();
+        free();
         file.close();
     }
 }

@@ -39,6 +39,7 @@ public record UnconfirmedEntry(
         @Nullable Erasure erasure)
         implements LogFollower.Entry {
     private static final int LONGS_PER_EVENT = 6;
+    private static final long[] NO_EVENTS = {};
 
     /** Room for this many events. */
     public static long[] roomForEvents(int count) {
@@ -91,6 +92,11 @@ public record UnconfirmedEntry(
 
     /** The entry that the reader stands at. */
     public static UnconfirmedEntry of(FrameReader frame) {
+        return of(frame, eventsOf(frame), Erasure.in(frame));
+    }
+
+    private static UnconfirmedEntry of(
+            FrameReader frame, long[] events, @Nullable Erasure erasure) {
         return new UnconfirmedEntry(
                 frame.logIndex(),
                 frame.lastLogIndex(),
@@ -100,10 +106,15 @@ public record UnconfirmedEntry(
                 frame.chain(),
                 frame.segment().segmentNumber(),
                 frame.fileOffset(),
-                (int) (frame.nextFileOffset() - frame.fileOffset()),
-                eventsOf(frame),
+                frame.storedBytes(),
+                events,
                 frame.kind() == FrameKind.LOST ? frame.lostVersions() : null,
-                Erasure.in(frame));
+                erasure);
+    }
+
+    /** The same without its events, whose keys cost a hash each. */
+    static UnconfirmedEntry withoutEvents(FrameReader frame) {
+        return of(frame, NO_EVENTS, null);
     }
 
     /** The same entry, with its frame in another place. */
@@ -126,6 +137,7 @@ public record UnconfirmedEntry(
     private static long[] eventsOf(FrameReader frame) {
         int count = frame.kind().hasEvents() ? frame.eventCount() : 0;
         long[] events = roomForEvents(count);
+        frame.rewindEvents();
         for (int n = 0; frame.nextEvent(); n++) {
             StreamId streamId = frame.streamId();
             putEvent(

@@ -38,7 +38,7 @@ final class AcceptedPatches {
     private final List<Patch> beforehand = new ArrayList<>();
 
     private record Place(
-            SegmentId segment, long fileOffset, PlacedLoss loss, boolean isUpperBound) {}
+            SegmentId segment, long fileOffset, Hole.Loss loss, boolean isUpperBound) {}
 
     /**
      * The patches.
@@ -50,7 +50,7 @@ final class AcceptedPatches {
         this.acceptance = acceptance;
         this.nowNanos = nowNanos;
         long previousEnd = 0;
-        for (SegmentDamage segment : acceptance.segments()) {
+        for (Hole.Segment segment : acceptance.segments) {
             previousEnd = layOut(segment, previousEnd);
         }
     }
@@ -73,32 +73,31 @@ final class AcceptedPatches {
     }
 
     /** Lays out a segment's patches; returns the new end of its frames. */
-    private long layOut(SegmentDamage segment, long previousEnd) {
+    private long layOut(Hole.Segment segment, long previousEnd) {
         SegmentId id = segment.file.id();
         long end = Math.max(segment.framesEnd, segment.file.dataEnd());
         boolean endIsChosen = false;
         for (Hole hole : segment.holes) {
             HoleFrames frames = layOut(segment, hole);
-            end = hole.hasChosenEnd() ? frames.end() : Math.max(end, frames.end());
-            endIsChosen |= hole.hasChosenEnd();
-            if (frames.end() > hole.start) {
+            end = hole.range.hasEnd() ? Math.max(end, frames.end()) : frames.end();
+            endIsChosen |= !hole.range.hasEnd();
+            if (frames.end() > hole.range.start()) {
                 add(id, frames.patch(/* zerosEnd= */ 0, Nowhere.GIVEN_UP));
             }
         }
-        boolean isLast = segment == acceptance.segments().getLast();
-        boolean atTheEnd = isLast && !acceptance.endLosses().isEmpty();
+        boolean isLast = segment == acceptance.segments.getLast();
+        boolean atTheEnd = isLast && !acceptance.endLosses.isEmpty();
         if (isLast && (atTheEnd || endIsChosen)) {
             layOutEnd(segment, end, endIsChosen || segment.hasTornTail, previousEnd);
         }
-        List<PlacedLoss> losses = new ArrayList<>(isLast ? acceptance.endLosses() : List.of());
+        List<Hole.Loss> losses = new ArrayList<>(isLast ? acceptance.endLosses : List.of());
         segment.holes.forEach(hole -> losses.addAll(hole.losses));
         header(segment, previousEnd, losses).ifPresent(patch -> add(id, patch));
         return end;
     }
 
     /** New header of a segment, if the old one is damaged or does not tell of new losses. */
-    private Optional<Patch> header(
-            SegmentDamage segment, long previousEnd, List<PlacedLoss> losses) {
+    private Optional<Patch> header(Hole.Segment segment, long previousEnd, List<Hole.Loss> losses) {
         SegmentHeader old = segment.header;
         SegmentHeader header =
                 old != null
@@ -106,35 +105,37 @@ final class AcceptedPatches {
                         : SegmentHeader.of(
                                 segment.file.id(), view.meta().storeId(), nowNanos, previousEnd);
         if (!losses.isEmpty()) {
-            long numbers = losses.stream().mapToLong(PlacedLoss::numbers).sum();
+            long numbers = losses.stream().mapToLong(loss -> loss.entries.numbers()).sum();
             header = header.withLossAcceptedAt(nowNanos, numbers);
         }
         if (header.equals(old)) {
             return Optional.empty();
         }
         return Optional.of(
-                Patch.of(header, old == null ? new Copy("the log: header") : Nowhere.MARK));
+                Patch.of(
+                        header.encode(),
+                        0,
+                        old == null ? new Copy("the log: header") : Nowhere.MARK));
     }
 
-    private HoleFrames layOut(SegmentDamage segment, Hole hole) {
-        HoleFrames frames = new HoleFrames(segment.file.id(), hole.start);
-        Set<Integer> positions = Set.of();
+    private HoleFrames layOut(Hole.Segment segment, Hole hole) {
+        HoleFrames frames = new HoleFrames(segment.file.id(), hole.range.start());
         if (hole.hasCheckpoint()) {
-            positions = acceptance.partitionsBefore(segment);
-            boolean isFilled = hole.losses.isEmpty() && !hole.hasChosenEnd();
+            Set<Integer> positions = acceptance.partitionsBefore(segment);
+            boolean isFilled = hole.losses.isEmpty();
             frames.addCheckpoint(
                     positions.stream().map(AcceptedPatches::outOfService).toList(),
-                    isFilled ? fillerOf(hole.leftBytes(positions.size())) : 0);
+                    isFilled ? fillerOf(acceptance.leftBytes(hole)) : 0);
         }
-        long filler = hole.hasChosenEnd() ? 0 : fillerOf(hole.leftBytes(positions.size()));
-        hole.losses.sort(Comparator.comparingInt(loss -> loss.entries().partitionId()));
-        for (PlacedLoss loss : hole.losses) {
+        long filler = fillerOf(acceptance.leftBytes(hole));
+        hole.losses.sort(Comparator.comparingInt(loss -> loss.entries.partitionId()));
+        for (Hole.Loss loss : hole.losses) {
             boolean isLast = loss == hole.losses.getLast();
             places.add(new Place(segment.file.id(), frames.end(), loss, /* isUpperBound= */ false));
-            frames.addLost(loss.entries(), loss.lengthBytes() + (isLast ? filler : 0));
+            frames.addLost(loss.entries, loss.entries.lengthBytes() + (isLast ? filler : 0));
         }
-        if (!hole.hasChosenEnd()) {
-            frames.fill(hole.end);
+        if (hole.range.hasEnd()) {
+            frames.fill(hole.range.end());
         }
         return frames;
     }
@@ -148,26 +149,28 @@ final class AcceptedPatches {
         return new Position(partitionId, 0, 0, 0, 0, 0, /* damaged= */ true);
     }
 
-    private void layOutEnd(SegmentDamage segment, long end, boolean zeroTheRest, long previousEnd) {
+    private void layOutEnd(Hole.Segment segment, long end, boolean zeroTheRest, long previousEnd) {
         SegmentId id = segment.file.id();
         HoleFrames frames = new HoleFrames(id, end);
         long longest = Math.max(view.meta().segmentSizeBytes(), segment.file.lengthBytes());
         long room = longest - end - FrameEncoder.lengthOfEmpty();
-        room -= acceptance.endLosses().size() * FrameEncoder.lengthOfEmpty();
-        for (PlacedLoss loss : acceptance.endLosses()) {
-            loss.shrinkTo(FrameEncoder.lengthOfEmpty() + Math.max(0, room));
-            room -= loss.lengthBytes() - FrameEncoder.lengthOfEmpty();
+        room -= acceptance.endLosses.size() * FrameEncoder.lengthOfEmpty();
+        for (Hole.Loss loss : acceptance.endLosses) {
+            loss.take(
+                    acceptance.knownVersions.of(loss.entries),
+                    FrameEncoder.lengthOfEmpty() + Math.max(0, room));
+            room -= loss.entries.lengthBytes() - FrameEncoder.lengthOfEmpty();
             places.add(new Place(id, frames.end(), loss, /* isUpperBound= */ true));
-            frames.addLost(loss.entries(), loss.lengthBytes());
+            frames.addLost(loss.entries, loss.entries.lengthBytes());
         }
         frames.addDurableEnd();
         Patch patch = frames.patch(zeroTheRest ? segment.file.lengthBytes() : 0, Nowhere.MARK);
         add(id, patch);
         boolean damageIsElsewhere =
-                acceptance.segments().stream().anyMatch(s -> s != segment && !s.holes.isEmpty());
+                acceptance.segments.stream().anyMatch(s -> s != segment && !s.holes.isEmpty());
         if (damageIsElsewhere) {
             beforehand.add(patch);
-            header(segment, previousEnd, acceptance.endLosses()).ifPresent(beforehand::add);
+            header(segment, previousEnd, acceptance.endLosses).ifPresent(beforehand::add);
         }
     }
 
@@ -175,23 +178,23 @@ final class AcceptedPatches {
     List<AcceptedLoss> losses(int bucketId, LongConsumer bytesRead) throws IOException {
         Set<StreamKey> keys = new HashSet<>();
         for (Place place : places) {
-            place.loss().entries().versions().forEach(v -> keys.add(keyOf(v)));
-            place.loss().forgotten().forEach(v -> keys.add(keyOf(v)));
+            place.loss().entries.versions().forEach(v -> keys.add(keyOf(v)));
+            place.loss().forgotten.forEach(v -> keys.add(keyOf(v)));
         }
         StreamNames names = new StreamNames(view, bucketId, keys, bytesRead);
         return places.stream().map(place -> describe(place, names)).toList();
     }
 
     private AcceptedLoss describe(Place place, StreamNames names) {
-        PlacedLoss loss = place.loss();
-        LostEntries lost = loss.entries();
+        Hole.Loss loss = place.loss();
+        LostEntries lost = loss.entries;
         return new AcceptedLoss(
                 view.describe(place.segment().dataFile()),
                 place.fileOffset(),
                 new Loss(lost.partitionId(), lost.firstSequence(), lost.endSequence()),
                 place.isUpperBound(),
                 lost.versions().stream().map(v -> describe(v, names)).toList(),
-                loss.forgotten().stream().map(v -> describe(v, names)).toList(),
+                loss.forgotten.stream().map(v -> describe(v, names)).toList(),
                 !place.isUpperBound() && loss.areVersionsKnown());
     }
 

@@ -1,204 +1,206 @@
 package io.sierra.storage.repair;
 
 import io.sierra.storage.check.Finding.Loss;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.LogEnd;
-import io.sierra.storage.check.PartitionState;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.log.LogFollower.Place;
+import io.sierra.storage.log.Gap;
+import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Contents of a backup's copy of a segment, as a walk has seen them. */
-final class CopyContents {
-    private final List<ByteRange> ranges;
-    private final Map<Integer, PartitionState<Place>> states = new HashMap<>();
-    private final Map<ByteRange, Map<Integer, List<Loss>>> events = new HashMap<>();
-    private final Map<ByteRange, Map<Integer, List<Loss>>> givenUp = new HashMap<>();
-    private final List<Long> bounds = new ArrayList<>();
-    private boolean whole = true;
-    private long headEnd;
-    private boolean endsWithEntry;
-    private long lastFrameStart;
-    private List<Position> checkpoint = List.of();
-    private @Nullable SegmentHeader header;
+final class CopyContents implements LogWalk.Listener {
+    private final LogWalk walk;
+    private final GivenUpEntries givenUp;
 
-    private CopyContents(List<ByteRange> ranges) {
-        this.ranges = ranges;
-        bounds.add(0L);
-        bounds.add((long) SegmentHeader.LENGTH_BYTES);
+    /** Parts of the segment that its bytes are wanted for, by their start. */
+    private final NavigableMap<Long, Wanted> wanted = new TreeMap<>();
+
+    private final Set<Long> bounds = new HashSet<>(List.of(0L));
+    private @Nullable List<Position> checkpoint;
+    private boolean isWhole = true;
+
+    @Nullable SegmentHeader header;
+    long lastFrameStart;
+
+    /** Whether more may have followed, as the last frame is no durable end. */
+    boolean endsWithEntry;
+
+    /** What the copy has in a damaged part of the segment. */
+    static final class Wanted {
+        final ByteRange range;
+        final List<Loss> events = new ArrayList<>();
+
+        /** Events that lost frames stand for. */
+        final List<Loss> lost = new ArrayList<>();
+
+        /** Bytes of entries that the store has given up since. */
+        final List<ByteRange> givenUp = new ArrayList<>();
+
+        /** Place of each partition's last item in {@link #events}. */
+        private final Map<Integer, Integer> lastEvents = new HashMap<>();
+
+        private Wanted(ByteRange range) {
+            this.range = range;
+        }
+
+        private void add(Loss added) {
+            Integer at = lastEvents.get(added.partitionId());
+            if (at != null && events.get(at).endSequence() == added.firstSequence()) {
+                events.set(
+                        at,
+                        new Loss(
+                                added.partitionId(),
+                                events.get(at).firstSequence(),
+                                added.endSequence()));
+            } else {
+                lastEvents.put(added.partitionId(), events.size());
+                events.add(added);
+            }
+        }
+
+        private void giveUp(long start, long end) {
+            boolean goesOn = !givenUp.isEmpty() && givenUp.getLast().end() == start;
+            givenUp.add(
+                    new ByteRange(
+                            goesOn ? givenUp.removeLast().start() : Math.max(start, range.start()),
+                            Math.min(end, range.end())));
+        }
     }
 
     /**
-     * Reads all of a copy.
+     * Reads all of a copy, and closes its walk.
      *
-     * @param file of the copy; is closed
      * @param ranges of the segment that its bytes are wanted for
      */
-    static CopyContents read(DeviceFile file, SegmentId segment, List<ByteRange> ranges)
+    CopyContents(
+            FrameWalk frames,
+            DeviceFile file,
+            List<Integer> partitionIds,
+            List<ByteRange> ranges,
+            GivenUpEntries givenUp)
             throws IOException {
-        CopyContents contents = new CopyContents(ranges);
-        contents.checkHeader(file, segment);
-        long end = file.size();
-        try (FrameScan scan = FrameScan.of(file, segment, file.name(), end, _ -> {})) {
-            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
-                if (step == Step.DAMAGE) {
-                    contents.whole = false;
-                } else {
-                    contents.onFrame(scan.frame());
-                }
-            }
-        }
-        return contents;
-    }
-
-    /** Its checksum is seeded with bucket and segment, and it holds the store's id. */
-    private void checkHeader(DeviceFile file, SegmentId segment) throws IOException {
-        ByteBuffer head = ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES);
-        file.read(head, 0);
-        try {
-            header = SegmentHeader.decode(head, file.name());
-            whole &= header.segment().equals(segment);
+        this.walk = new LogWalk(partitionIds, this);
+        this.givenUp = givenUp;
+        ranges.forEach(range -> wanted.put(range.start(), new Wanted(range)));
+        bounds.add((long) SegmentHeader.LENGTH_BYTES);
+        try (frames;
+                file) {
+            SegmentId segment = frames.frame().segment();
+            SegmentHeader read = SegmentHeader.read(file, segment);
+            isWhole =
+                    SegmentId.saltOf(
+                                    new UUID(
+                                            read.storeIdMostSignificantBits(),
+                                            read.storeIdLeastSignificantBits()))
+                            == segment.storeSalt();
+            header = read;
+            walk.read(frames);
         } catch (CorruptSegmentException _) {
-            whole = false;
+            isWhole = false;
         }
     }
 
-    private void onFrame(FrameReader frame) {
-        long end = frame.nextFileOffset();
-        if (headEnd == 0) {
-            headEnd = end;
-        }
-        lastFrameStart = frame.fileOffset();
+    @Override
+    public void onDamage(DamagedRange damage) {
+        isWhole = false;
+    }
+
+    @Override
+    public void onGap(Gap gap) {
+        isWhole = false;
+    }
+
+    @Override
+    public void onFrame(FrameReader frame) {
+        long start = frame.fileOffset();
+        long end = start + frame.storedBytes();
+        lastFrameStart = start;
         endsWithEntry = frame.kind().isLogEntry();
-        if (ranges.stream().anyMatch(range -> range.start() == end || range.end() == end)) {
-            bounds.add(end);
+        if (frame.kind() == FrameKind.CHECKPOINT) {
+            checkpoint = frame.checkpoint();
         }
-        switch (frame.kind()) {
-            case CHECKPOINT -> {
-                checkpoint = frame.checkpoint();
-                checkpoint.forEach(position -> state(position.partitionId()).moveTo(position, 0));
+        Long first = wanted.floorKey(start);
+        for (Wanted part : wanted.subMap(first == null ? start : first, true, end, true).values()) {
+            ByteRange range = part.range;
+            if (range.start() == end || range.end() == end) {
+                bounds.add(end);
             }
-            case EVENTS, ERASED, TERM_START, LOST, CONFIGURATION -> onEntry(frame);
-            case DURABLE_END, FILLER, REPLICAS -> {}
-        }
-    }
-
-    private void onEntry(FrameReader entry) {
-        PartitionState<Place> state = state(entry.partitionId());
-        whole &= state.misfitOf(entry) == null;
-        state.moveBehind(entry, Place.of(entry), 0);
-        int id = entry.partitionId();
-        Loss added = new Loss(id, entry.firstSequence(), entry.endSequence());
-        Map<ByteRange, Map<Integer, List<Loss>>> byRange =
-                entry.kind() == FrameKind.LOST ? givenUp : events;
-        for (ByteRange range : ranges) {
-            if (range.contains(entry.fileOffset())) {
-                Map<Integer, List<Loss>> byPartition =
-                        byRange.computeIfAbsent(range, _ -> new TreeMap<>());
-                add(byPartition.computeIfAbsent(id, _ -> new ArrayList<>()), added);
+            if (!endsWithEntry || range.start() == end || range.end() <= start) {
+                continue;
+            }
+            Loss sequences =
+                    new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
+            if (frame.kind() == FrameKind.LOST) {
+                part.lost.add(sequences);
+            } else if (givenUp.contains(frame)) {
+                part.giveUp(start, end);
+                bounds.add(
+                        Math.max(
+                                start,
+                                range.start())); // the frames in its place have other lengths
+                bounds.add(Math.min(end, range.end()));
+            } else {
+                part.add(sequences);
             }
         }
-    }
-
-    /** Adds a loss; joins it to the last one if nothing is between them. */
-    private static void add(List<Loss> ofPartition, Loss added) {
-        long start = added.firstSequence();
-        if (!ofPartition.isEmpty() && ofPartition.getLast().endSequence() == start) {
-            start = ofPartition.removeLast().firstSequence();
-        }
-        ofPartition.add(new Loss(added.partitionId(), start, added.endSequence()));
-    }
-
-    private PartitionState<Place> state(int partitionId) {
-        return states.computeIfAbsent(partitionId, PartitionState<Place>::new);
     }
 
     /** Whether everything in it is as it was written. */
     boolean isWhole() {
-        return whole && headEnd > 0;
+        return isWhole && checkpoint != null;
     }
 
-    /** Exclusive end of the checkpoint. */
-    long headEnd() {
-        return headEnd;
-    }
-
-    long lastFrameStart() {
-        return lastFrameStart;
-    }
-
-    /** Whether more may have followed, as the last frame is no durable end. */
-    boolean endsWithEntry() {
-        return endsWithEntry;
-    }
-
-    /** Whether it begins where a log ends. */
-    boolean beginsBehind(LogEnd end) {
-        Map<Integer, Position> positions = new HashMap<>();
-        end.positions().forEach(position -> positions.put(position.partitionId(), position));
-        for (Position position : checkpoint) {
-            PartitionState<Place> before = new PartitionState<>(position.partitionId());
-            Position last = positions.remove(position.partitionId());
-            if (last != null) {
-                before.moveTo(last, 0);
-            }
-            if (!position.damaged() && before.misfitOf(position) != null) {
-                return false;
-            }
-        }
-        return positions.isEmpty() && header().previousDataEnd() == end.fileOffset();
-    }
-
-    /** Whether frames begin at the start of a range and at its end. */
-    boolean hasBounds(ByteRange range) {
-        return bounds.contains(range.start())
-                && (range.end() == ByteRange.UNKNOWN_END || bounds.contains(range.end()));
-    }
-
-    /** Events in a range. */
-    List<Loss> eventsIn(ByteRange range) {
-        return in(range, events);
-    }
-
-    /** Events that lost frames in a range stand for. */
-    List<Loss> givenUpIn(ByteRange range) {
-        return in(range, givenUp);
-    }
-
-    private static List<Loss> in(
-            ByteRange range, Map<ByteRange, Map<Integer, List<Loss>>> byRange) {
-        return byRange.getOrDefault(range, Map.of()).values().stream()
-                .flatMap(List::stream)
+    /** Those wanted parts at whose start and end frames begin. */
+    List<Wanted> parts() {
+        return wanted.values().stream()
+                .filter(part ->
+                        bounds.contains(part.range.start())
+                                && (!part.range.hasEnd() || bounds.contains(part.range.end())))
                 .toList();
     }
 
-    /** Header of a copy that is whole. */
-    SegmentHeader header() {
-        return Objects.requireNonNull(header);
+    /** Whether it begins where a log ends. */
+    boolean beginsAt(LogEnd end) {
+        Map<Integer, Position> before = new HashMap<>();
+        end.positions().forEach(position -> before.put(position.partitionId(), position));
+        for (Position position : Objects.requireNonNull(checkpoint)) {
+            Position last =
+                    Objects.requireNonNullElse(
+                            before.remove(position.partitionId()),
+                            Position.none(position.partitionId()));
+            boolean fits =
+                    last.lastLogIndex() == position.lastLogIndex()
+                            && last.nextSequence() == position.nextSequence()
+                            && last.digest() == position.digest();
+            if (!position.damaged() && !fits) {
+                return false;
+            }
+        }
+        return before.isEmpty()
+                && Objects.requireNonNull(header).previousDataEnd() == end.fileOffset();
     }
 
     /** Whether the logs end as the next segment's checkpoint says, where that is to be trusted. */
     boolean endsAt(List<Position> positions) {
-        for (Position position : positions) {
-            if (!position.damaged() && state(position.partitionId()).misfitOf(position) != null) {
-                return false;
-            }
-        }
-        return true;
+        return positions.stream().allMatch(position -> position.damaged() || walk.fits(position));
     }
 }

@@ -1,12 +1,16 @@
 package io.sierra.storage.repair;
 
-import io.sierra.storage.check.Damage.LostFrame;
-import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.check.SegmentFile;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostEntries.Versions;
 import io.sierra.storage.segment.SegmentHeader;
-import io.sierra.storage.segment.SegmentId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Bytes of a segment that are given up, and the entries that frames in there will stand for. */
@@ -14,67 +18,83 @@ final class Hole {
     /** The shortest event: one byte of stream id, and nothing else. */
     static final long SHORTEST_EVENT_BYTES = 45;
 
-    final SegmentId segment;
-    final long start;
+    final Segment segment;
 
-    /** Exclusive; {@link ByteRange#UNKNOWN_END} if it may be chosen. */
-    final long end;
+    /** Without an end if that may be chosen. */
+    final ByteRange range;
 
-    /** Contents of the header of the only frame in it, or null. */
-    final @Nullable LostFrame header;
+    /** The only entry that was in it, if its header tells. */
+    final DamagedRange.@Nullable Header entry;
 
     /** Losses that frames here will stand for. */
-    final List<PlacedLoss> losses = new ArrayList<>();
+    final List<Loss> losses = new ArrayList<>();
 
-    /** Most bytes that frames may have had here. */
-    private final long longestBytes;
+    /** A segment that may have holes. */
+    static final class Segment {
+        final SegmentFile file;
 
-    /** Most numbers that lost frames here may have stood for. */
-    private final long lostNumbers;
+        /** Null if it is damaged or missing. */
+        final @Nullable SegmentHeader header;
 
-    /**
-     * A hole.
-     *
-     * @param longestBytes most bytes that may have been here
-     * @param lostNumbers numbers that frames in the segment stand for since an earlier repair: such
-     *     a frame needs no room for them
-     */
-    Hole(
-            SegmentId segment,
-            long start,
-            long end,
-            @Nullable LostFrame header,
-            long longestBytes,
-            long lostNumbers) {
-        this.segment = segment;
-        this.start = start;
-        this.end = end;
-        this.header = header;
-        this.longestBytes = Math.max(longestBytes, FrameEncoder.lengthOfEmpty());
-        this.lostNumbers = lostNumbers;
+        /** Partitions with entries that are left before the segment. */
+        final Set<Integer> partitionsBegun = new TreeSet<>();
+
+        final List<Hole> holes = new ArrayList<>();
+
+        /** Exclusive end of the frames, as far as they are there. */
+        long framesEnd;
+
+        boolean hasTornTail;
+
+        Segment(SegmentFile file, @Nullable SegmentHeader header) {
+            this.file = file;
+            this.header = header;
+        }
     }
 
-    /** {@link FrameLocation} of its first byte. */
-    long location() {
-        return FrameLocation.pack(segment.segmentNumber(), start);
+    /** Entries of a partition that are given up, as the frame that stands for them will tell it. */
+    static final class Loss {
+        /** The entries, with the versions that the frame has room for. */
+        LostEntries entries;
+
+        /** Versions that are known to be lost but that the frame has no room for. */
+        List<Versions> forgotten = List.of();
+
+        Loss(LostEntries entries) {
+            this.entries = entries;
+        }
+
+        /**
+         * Takes as many versions as fit. The last ones of a stream stay: it must not give them
+         * again.
+         */
+        void take(List<Versions> known, long roomBytes) {
+            int count = entries.withVersions(known).versionsThatFit(roomBytes);
+            entries = entries.withVersions(known.subList(known.size() - count, known.size()));
+            forgotten = List.copyOf(known.subList(0, known.size() - count));
+        }
+
+        /** Whether stream and version of each of its events are known. */
+        boolean areVersionsKnown() {
+            return Stream.concat(entries.versions().stream(), forgotten.stream())
+                            .mapToLong(Versions::count)
+                            .sum()
+                    == entries.endSequence() - entries.firstSequence();
+        }
+    }
+
+    Hole(Segment segment, ByteRange range, DamagedRange.@Nullable Header entry) {
+        this.segment = segment;
+        this.range =
+                new ByteRange(
+                        range.start(),
+                        Math.max(range.end(), range.start() + FrameEncoder.lengthOfEmpty()));
+        this.entry = entry;
     }
 
     /** Whether the segment's checkpoint was in it. */
     boolean hasCheckpoint() {
-        return start == SegmentHeader.LENGTH_BYTES;
-    }
-
-    boolean hasChosenEnd() {
-        return end == ByteRange.UNKNOWN_END;
-    }
-
-    boolean contains(long fileOffset) {
-        return start <= fileOffset && fileOffset < end;
-    }
-
-    /** Whether entries of a partition may have been here. */
-    boolean mayHold(int partitionId) {
-        return header == null || header.partitionId() == partitionId;
+        return range.start() == SegmentHeader.LENGTH_BYTES;
     }
 
     /**
@@ -83,23 +103,10 @@ final class Hole {
      * @param positions in the checkpoint, if the segment's was here
      */
     long leftBytes(int positions) {
-        if (hasChosenEnd()) {
-            return Long.MAX_VALUE;
-        }
-        long used = hasCheckpoint() ? FrameEncoder.lengthOfCheckpoint(positions) : 0;
-        for (PlacedLoss loss : losses) {
-            used += loss.lengthBytes();
-        }
-        return end - start - used;
-    }
-
-    /** Most entries of one partition that may have been here. */
-    long mostEntries() {
-        return longestBytes / FrameEncoder.lengthOfEmpty() + lostNumbers;
-    }
-
-    /** Most events of one partition that may have been here. */
-    long mostEvents() {
-        return (longestBytes - FrameEncoder.lengthOfEmpty()) / SHORTEST_EVENT_BYTES + lostNumbers;
+        long checkpoint = hasCheckpoint() ? FrameEncoder.lengthOfCheckpoint(positions) : 0;
+        return range.end()
+                - range.start()
+                - checkpoint
+                - losses.stream().mapToLong(loss -> loss.entries.lengthBytes()).sum();
     }
 }

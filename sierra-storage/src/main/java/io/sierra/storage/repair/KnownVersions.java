@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.function.LongPredicate;
 
 /** Events in damaged frames, as far as good index files know them. */
 final class KnownVersions {
@@ -32,17 +31,17 @@ final class KnownVersions {
             long fileOffset,
             List<Versions> versions) {}
 
-    /**
-     * Reads the index of a segment.
-     *
-     * @param isDamaged whether the frame at this offset is damaged
-     */
-    void read(IndexCheck indexes, int segment, LongPredicate isDamaged) throws IOException {
+    /** Reads what the index of a segment knows of its holes. */
+    void read(IndexCheck indexes, Hole.Segment damaged) throws IOException {
+        int segment = damaged.file.id().segmentNumber();
+        NavigableMap<Long, ByteRange> holes = new TreeMap<>();
+        damaged.holes.forEach(hole -> holes.put(hole.range.start(), hole.range));
         Map<Long, KnownFrame> found = new HashMap<>();
         indexes.showSegment(
                 segment,
                 (_, partitionId, sequence, offset) -> {
-                    if (isDamaged.test(offset)) {
+                    Map.Entry<Long, ByteRange> hole = holes.floorEntry(offset);
+                    if (hole != null && hole.getValue().contains(offset)) {
                         found.putIfAbsent(
                                 offset,
                                 new KnownFrame(
@@ -75,8 +74,8 @@ final class KnownVersions {
     boolean isIn(Hole hole, LostEntries lost) {
         return framesOf(lost).stream()
                 .anyMatch(frame ->
-                        frame.segment() == hole.segment.segmentNumber()
-                                && hole.contains(frame.fileOffset()));
+                        frame.segment() == hole.segment.file.id().segmentNumber()
+                                && hole.range.contains(frame.fileOffset()));
     }
 
     /** Versions that are known to be among these entries, those of a stream together. */

@@ -1,77 +1,68 @@
 package io.sierra.storage.repair;
 
-import io.sierra.storage.check.Damage;
-import io.sierra.storage.check.Damage.LostFrame;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
-import io.sierra.storage.check.PartitionState;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexCheck;
-import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.log.LogFollower.Place;
+import io.sierra.storage.log.Gap;
+import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.segment.Checkpoint.Position;
-import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostEntries.Versions;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * Finds the entries of a bucket that are lost for good, and places for frames that stand for them.
+ * Finds the entries of a bucket that are lost for good, and holes for frames that stand for them.
+ * Good frames stay at their offsets, so the indexes stay right for all other partitions wherever a
+ * repair is killed.
  *
- * <p>A walk over all segments follows the log of each partition. If it goes on after a gap, the
- * missing entries were in holes after its last entry, and a frame for them is put into one of
- * these: see {@link LossPlacing}. The next entry tells exactly how many they were.
+ * <p>If a log goes on after a gap, the missing entries were in holes after its last entry, and the
+ * next entry tells exactly how many they were. Losses come in the order of the entries after them,
+ * and each takes the first hole that has room: the one that later losses can use least. All find
+ * room that way wherever the real frames had it.
  *
  * <p>If nothing follows, their number is unknown. An acknowledged sequence must not be given to
  * another event, so the partition goes on after as many sequences as can have been in the holes. A
  * frame for these is put at the end of the bucket's log, because a hole may have no room for one of
  * each partition.
  */
-final class LossAcceptance {
-    private static final int CHUNK_BYTES = 1 << 20;
-    private static final int ALIGNMENT_BYTES = 8;
+final class LossAcceptance implements LogWalk.Listener {
+    /** All segments, in order. */
+    final List<Hole.Segment> segments = new ArrayList<>();
+
+    /** Losses for the end of the bucket's log: the most that partitions can have lost there. */
+    final List<Hole.Loss> endLosses = new ArrayList<>();
+
+    final KnownVersions knownVersions = new KnownVersions();
 
     private final StoreFiles view;
-    private final int bucketId;
-    private final LongConsumer bytesRead;
     private final Consumer<String> problems;
-    private final Map<Integer, PartitionState<Place>> states = new TreeMap<>();
-    private final List<SegmentDamage> segments = new ArrayList<>();
-    private final LossPlacing placing = new LossPlacing();
-    private final KnownVersions knownVersions = new KnownVersions();
-    private final List<PlacedLoss> endLosses = new ArrayList<>();
+    private final LogWalk walk;
+    private final Map<DamagedRange, Hole> holes = new HashMap<>();
 
-    /**
-     * Length of all segments. If a header cannot tell how much lost frames stand for, this is the
-     * limit: all of it was in one of these segments before.
-     */
-    private long bucketBytes;
+    /** Holes that had the checkpoint of their segment. */
+    private final List<Hole> heads = new ArrayList<>();
 
-    private LossAcceptance(
-            StoreFiles view, int bucketId, LongConsumer bytesRead, Consumer<String> problems) {
-        this.view = view;
-        this.bucketId = bucketId;
-        this.bytesRead = bytesRead;
-        this.problems = problems;
-        view.partitionIds(bucketId).forEach(id -> states.put(id, new PartitionState<>(id)));
-    }
+    /** Losses in holes, each with the holes where it may be. */
+    private final Map<Hole.Loss, List<Hole>> placed = new LinkedHashMap<>();
 
     /**
      * Looks for losses.
@@ -79,286 +70,237 @@ final class LossAcceptance {
      * @param view the store with everything that backups have
      * @param problems is told what cannot be accepted, and why
      */
-    static LossAcceptance of(
-            StoreFiles view, int bucketId, LongConsumer bytesRead, Consumer<String> problems)
+    LossAcceptance(StoreFiles view, int bucketId, LongConsumer bytesRead, Consumer<String> problems)
             throws IOException {
-        LossAcceptance acceptance = new LossAcceptance(view, bucketId, bytesRead, problems);
-        List<SegmentFile> segments = acceptance.begunSegments();
-        acceptance.bucketBytes = Math.max(1, segments.size()) * view.meta().segmentSizeBytes();
-        for (SegmentFile segment : segments) {
-            acceptance.walk(acceptance.withEndFound(segment));
-        }
-        acceptance.endLogs();
-        acceptance.addVersions();
-        return acceptance;
-    }
-
-    private List<SegmentFile> begunSegments() throws IOException {
-        List<SegmentFile> begun = new ArrayList<>(view.segments(bucketId));
-        begun.removeIf(segment -> segment.kind() == Kind.NOT_BEGUN);
-        return begun;
-    }
-
-    /** All segments, in order. */
-    List<SegmentDamage> segments() {
-        return segments;
-    }
-
-    /** Losses for the end of the bucket's log: the most that partitions can have lost there. */
-    List<PlacedLoss> endLosses() {
-        return endLosses;
-    }
-
-    /** Partitions with entries before a segment, lost ones too. */
-    Set<Integer> partitionsBefore(SegmentDamage segment) {
-        return placing.partitionsBefore(segment);
-    }
-
-    /** Finds the end by the last byte, if a successor without a header does not tell it. */
-    private SegmentFile withEndFound(SegmentFile listed) throws IOException {
-        SegmentFile segment = RepairPlanner.withEnd(view, listed);
-        if (segment.kind() != Kind.SEALED || segment.dataEnd() != SegmentFile.UNKNOWN_END) {
-            return segment;
-        }
-        long end = SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfEmpty();
-        ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
-        try (DeviceFile file = view.device().openForReading(segment.id().dataFile())) {
-            for (long offset = 0; offset < segment.lengthBytes(); offset += CHUNK_BYTES) {
-                file.read(chunk.clear(), offset);
-                for (int i = chunk.flip().limit(); i > 0; i--) {
-                    if (chunk.get(i - 1) != 0) {
-                        end = Math.max(end, offset + i);
-                        break;
-                    }
-                }
+        this.view = view;
+        this.problems = problems;
+        this.walk = new LogWalk(view.partitionIds(bucketId), this);
+        for (SegmentFile file : view.segments(bucketId)) {
+            if (file.kind() != Kind.NOT_BEGUN) {
+                read(RepairPlanner.withEnd(view, file), bytesRead);
             }
         }
-        end = (end + ALIGNMENT_BYTES - 1) & -ALIGNMENT_BYTES;
-        return new SegmentFile(
-                segment.id(), Kind.SEALED, end, segment.lengthBytes(), segment.indexFiles());
+        view.partitionIds(bucketId).forEach(this::endLog);
+        placed.forEach(this::addVersions);
     }
 
-    private void walk(SegmentFile file) throws IOException {
-        Set<Integer> partitionsBegun = new TreeSet<>();
-        states.forEach((id, state) -> {
-            if (!state.isEmpty()) {
-                partitionsBegun.add(id);
-            }
-        });
-        SegmentDamage segment = new SegmentDamage(file, headerOf(file.id()), partitionsBegun);
+    private void read(SegmentFile file, LongConsumer bytesRead) throws IOException {
+        SegmentId id = file.id();
+        Hole.Segment segment =
+                new Hole.Segment(file, view.headerDamage(id) == null ? view.header(id) : null);
+        walk.positions().stream()
+                .filter(position -> position.lastLogIndex() > 0)
+                .forEach(position -> segment.partitionsBegun.add(position.partitionId()));
         segments.add(segment);
-        if (file.kind() == Kind.MISSING) {
-            boolean endKnown = file.dataEnd() != SegmentFile.UNKNOWN_END;
-            long end = endKnown ? file.dataEnd() : ByteRange.UNKNOWN_END;
-            addHole(segment, SegmentHeader.LENGTH_BYTES, end, null);
+        if (file.hasFrames()) {
+            try (FrameWalk frames = view.walk(file, bytesRead)) {
+                walk.read(frames);
+                segment.framesEnd = frames.fileOffset();
+                segment.hasTornTail = frames.hasTornTail();
+            }
         } else {
-            walkFrames(segment);
+            long end =
+                    file.dataEnd() == SegmentFile.UNKNOWN_END
+                            ? ByteRange.UNKNOWN_END
+                            : file.dataEnd();
+            walk.noteDamage(
+                    new DamagedRange(
+                            id.segmentNumber(), SegmentHeader.LENGTH_BYTES, end, "missing", null));
         }
         if (!segment.holes.isEmpty()) {
             knownVersions.read(
-                    new IndexCheck(view.device(), SegmentId.bucketDirectory(bucketId)),
-                    file.id().segmentNumber(),
-                    segment::contains);
+                    new IndexCheck(view.device(), SegmentId.bucketDirectory(id.bucketId())),
+                    segment);
         }
     }
 
-    private void walkFrames(SegmentDamage segment) throws IOException {
-        try (FrameScan scan = view.scan(segment.file, false, bytesRead)) {
-            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
-                if (step == Step.DAMAGE) {
-                    onDamage(segment, scan.damage());
-                } else {
-                    onFrame(scan.frame());
-                }
-            }
-            segment.framesEnd = scan.fileOffset();
-            segment.hasTornTail = scan.hasTornTail();
-        }
-    }
-
-    private @Nullable SegmentHeader headerOf(SegmentId id) throws IOException {
-        try {
-            SegmentHeader header = view.header(id);
-            return header.isOfStore(view.meta().storeId()) ? header : null;
-        } catch (CorruptSegmentException | NoSuchFileException _) {
-            return null;
-        }
-    }
-
-    private void onDamage(SegmentDamage segment, Damage damage) {
-        boolean toTheEnd =
-                segment.file.kind() == Kind.OPEN && damage.end() >= segment.file.lengthBytes();
-        long end =
-                toTheEnd
-                        ? ByteRange.UNKNOWN_END
-                        : Math.max(damage.end(), damage.start() + FrameEncoder.lengthOfEmpty());
-        addHole(segment, damage.start(), end, damage.header());
-    }
-
-    private void addHole(SegmentDamage segment, long start, long end, @Nullable LostFrame header) {
-        long longestEnd =
-                end == ByteRange.UNKNOWN_END
-                        ? Math.max(view.meta().segmentSizeBytes(), segment.file.lengthBytes())
-                        : end;
-        long lostNumbers =
-                segment.header != null
-                        ? segment.header.lostNumbers()
-                        : bucketBytes / Hole.SHORTEST_EVENT_BYTES;
-        Hole hole =
-                new Hole(segment.file.id(), start, end, header, longestEnd - start, lostNumbers);
+    @Override
+    public void onDamage(DamagedRange damage) {
+        Hole.Segment segment = segments.getLast();
+        Hole hole = new Hole(segment, ByteRange.of(damage, segment.file), damage.entry());
         segment.holes.add(hole);
-        placing.add(segment, hole);
-    }
-
-    private void onFrame(FrameReader frame) {
-        long location = FrameLocation.pack(frame.segment().segmentNumber(), frame.fileOffset());
-        switch (frame.kind()) {
-            case CHECKPOINT -> onCheckpoint(frame.checkpoint(), location);
-            case EVENTS, ERASED, TERM_START, LOST, CONFIGURATION -> onEntry(frame, location);
-            case DURABLE_END, FILLER, REPLICAS -> {}
+        holes.put(damage, hole);
+        if (hole.hasCheckpoint()) {
+            heads.add(hole);
         }
     }
 
-    /** Takes a checkpoint: partitions that it does not name had no entries so far, lost or not. */
-    private void onCheckpoint(List<Position> positions, long location) {
-        Set<Integer> unnamed = new TreeSet<>(states.keySet());
-        for (Position position : positions) {
-            unnamed.remove(position.partitionId());
-            if (!position.damaged()) {
-                onPosition(position, location);
-            }
-        }
-        states.forEach((id, state) -> {
-            if (unnamed.contains(id) && state.isEmpty()) {
-                state.moveTo(state.position(), location);
-            }
-        });
-    }
-
-    private void onPosition(Position position, long location) {
-        PartitionState<Place> state = states.get(position.partitionId());
-        if (state == null) {
-            return;
-        }
-        String misfit = state.misfitOf(position);
-        if (misfit != null) {
-            accept(state, position, location, misfit);
-        }
-        state.moveTo(position, location);
-    }
-
-    private void onEntry(FrameReader entry, long location) {
-        PartitionState<Place> state = states.get(entry.partitionId());
-        if (state == null) {
-            return;
-        }
-        String misfit = state.misfitOf(entry);
-        if (misfit != null) {
-            Position before =
-                    positionOf(
-                            entry.partitionId(),
-                            entry.chain(),
-                            entry.logIndex() - 1,
-                            entry.term(),
-                            entry.firstSequence());
-            accept(state, before, location, misfit);
-        }
-        state.moveBehind(entry, Place.of(entry), location);
-    }
-
-    /**
-     * Places a frame that stands for missing entries.
-     *
-     * @param end position of the partition after them
-     * @param before {@link FrameLocation} of the frame that shows the gap
-     */
-    private void accept(PartitionState<Place> state, Position end, long before, String misfit) {
-        Position last = state.position();
-        if (end.lastLogIndex() <= last.lastLogIndex() || end.nextSequence() < last.nextSequence()) {
-            problems.accept("cannot be accepted as a loss: " + misfit);
-            return;
-        }
-        LostEntries lost = lostBehind(last, end.lastLogIndex(), end.nextSequence(), end.digest());
-        if (!placing.place(lost, state.lastLocation(), before)) {
-            problems.accept("cannot be accepted as a loss, no damage explains it: " + misfit);
+    @Override
+    public void onGap(Gap gap) {
+        Position last = gap.last();
+        Position next = gap.next();
+        if (next.lastLogIndex() <= last.lastLogIndex()
+                || next.nextSequence() < last.nextSequence()) {
+            problems.accept("cannot be accepted as a loss: " + gap.misfit());
+        } else if (!place(
+                lostAfter(last, next.lastLogIndex(), next.nextSequence(), next.digest()),
+                holesOf(gap.causes()))) {
+            problems.accept("cannot be accepted as a loss, no damage explains it: " + gap.misfit());
         }
     }
 
-    private static LostEntries lostBehind(
-            Position before, long lastLogIndex, long endSequence, int digest) {
+    private List<Hole> holesOf(List<DamagedRange> damages) {
+        return damages.stream().map(damage -> Objects.requireNonNull(holes.get(damage))).toList();
+    }
+
+    private static LostEntries lostAfter(
+            Position last, long lastLogIndex, long endSequence, int digest) {
         return new LostEntries(
-                before.partitionId(),
-                before.lastLogIndex() + 1,
+                last.partitionId(),
+                last.lastLogIndex() + 1,
                 lastLogIndex,
-                before.lastTerm(),
-                before.nextSequence(),
+                last.lastTerm(),
+                last.nextSequence(),
                 endSequence,
-                before.digest(),
+                last.digest(),
                 digest,
                 List.of());
     }
 
-    private void endLogs() {
-        states.values().forEach(this::endLog);
-    }
-
     /** Accepts the entries that may be lost after the last one of a partition. */
-    private void endLog(PartitionState<Place> state) {
-        Position end = state.position();
-        long after = state.lastLocation();
-        long entries = 0;
-        long events = 0;
-        for (Hole hole : segments.stream().flatMap(segment -> segment.holes.stream()).toList()) {
-            if (hole.location() <= state.lastLocation() || !hole.mayHold(end.partitionId())) {
-                continue;
-            }
-            LostFrame header = hole.header;
-            if (header == null) {
-                entries += hole.mostEntries();
-                events += hole.mostEvents();
-            } else if (header.lastLogIndex() > end.lastLogIndex()) {
+    private void endLog(int id) {
+        Position last = walk.positionOf(id);
+        List<Hole> since = new ArrayList<>();
+        for (Hole hole : holesOf(walk.doubtsOf(id))) {
+            since.add(hole);
+            DamagedRange.Header entry = hole.entry;
+            if (entry != null && entry.lastLogIndex() > last.lastLogIndex()) {
                 // Its header tells exactly what there was up to here.
-                LostEntries lost =
-                        lostBehind(end, header.lastLogIndex(), header.endSequence(), end.digest());
-                boolean hasPlace = placing.place(lost, after, hole.location() + 1);
-                assert hasPlace : hole.location() + " has no room for its frame";
-                end =
-                        positionOf(
-                                lost.partitionId(),
-                                lost.digest(),
-                                lost.lastLogIndex(),
-                                lost.term(),
-                                lost.endSequence());
-                after = hole.location();
-                entries = 0;
-                events = 0;
+                long end = entry.endSequence();
+                boolean hasPlace =
+                        place(
+                                lostAfter(last, entry.lastLogIndex(), end, last.digest()),
+                                List.copyOf(since));
+                assert hasPlace : hole.range + " has no room for its frame";
+                last =
+                        new Position(
+                                id,
+                                last.digest(),
+                                entry.lastLogIndex(),
+                                last.lastTerm(),
+                                end,
+                                /* watermark= */ end,
+                                /* damaged= */ false);
+                since.clear();
             }
         }
+        since.removeIf(hole -> hole.entry != null);
+        long empty = FrameEncoder.lengthOfEmpty();
+        long entries =
+                since.stream()
+                        .mapToLong(hole -> longestBytes(hole) / empty + lostNumbers(hole))
+                        .sum();
+        long events =
+                since.stream()
+                        .mapToLong(hole ->
+                                (longestBytes(hole) - empty) / Hole.SHORTEST_EVENT_BYTES
+                                        + lostNumbers(hole))
+                        .sum();
         if (entries > 0) {
             endLosses.add(
-                    new PlacedLoss(
-                            lostBehind(
-                                    end,
-                                    end.lastLogIndex() + entries,
-                                    end.nextSequence() + events,
-                                    end.digest())));
+                    new Hole.Loss(
+                            lostAfter(
+                                    last,
+                                    last.lastLogIndex() + entries,
+                                    last.nextSequence() + events,
+                                    last.digest())));
         }
     }
 
-    private static Position positionOf(
-            int partitionId, int digest, long lastLogIndex, long lastTerm, long nextSequence) {
-        return new Position(
-                partitionId,
-                digest,
-                lastLogIndex,
-                lastTerm,
-                nextSequence,
-                /* watermark= */ nextSequence,
-                /* damaged= */ false);
+    /** Most bytes that frames may have had in a hole. */
+    private long longestBytes(Hole hole) {
+        long end =
+                hole.range.hasEnd()
+                        ? hole.range.end()
+                        : Math.max(view.meta().segmentSizeBytes(), hole.segment.file.lengthBytes());
+        return Math.max(end - hole.range.start(), FrameEncoder.lengthOfEmpty());
     }
 
-    private void addVersions() {
-        placing.addVersions(knownVersions);
-        endLosses.forEach(loss -> loss.take(knownVersions.of(loss.entries())));
+    /**
+     * Most numbers that lost frames of an earlier repair may have stood for in a hole. If no header
+     * tells, the length of all segments is the limit: all of it was in one of them before.
+     */
+    private long lostNumbers(Hole hole) {
+        SegmentHeader header = hole.segment.header;
+        return header != null
+                ? header.lostNumbers()
+                : segments.size() * view.meta().segmentSizeBytes() / Hole.SHORTEST_EVENT_BYTES;
+    }
+
+    /** Puts a loss into the first of these holes that has room; returns whether there is one. */
+    private boolean place(LostEntries entries, List<Hole> candidates) {
+        Hole.Loss loss = new Hole.Loss(entries);
+        // A hole with a header is of no use to other partitions.
+        Optional<Hole> first =
+                Stream.concat(
+                                candidates.stream().filter(hole -> hole.entry != null),
+                                candidates.stream())
+                        .filter(hole -> hasRoom(hole, loss))
+                        .findFirst();
+        first.ifPresent(hole -> {
+            hole.losses.add(loss);
+            placed.put(loss, candidates);
+        });
+        return first.isPresent();
+    }
+
+    /** Whether a loss fits into a hole, and the checkpoints that it lengthens into theirs. */
+    private boolean hasRoom(Hole hole, Hole.Loss loss) {
+        hole.losses.add(loss);
+        boolean fits =
+                leftBytes(hole) >= 0
+                        && heads.stream()
+                                .filter(head ->
+                                        !head.segment.partitionsBegun.contains(
+                                                loss.entries.partitionId()))
+                                .allMatch(head -> leftBytes(head) >= 0);
+        hole.losses.removeLast();
+        return fits;
+    }
+
+    long leftBytes(Hole hole) {
+        return hole.leftBytes(hole.hasCheckpoint() ? partitionsBefore(hole.segment).size() : 0);
+    }
+
+    /** Partitions with entries before a segment, lost ones too: its checkpoint has to name them. */
+    Set<Integer> partitionsBefore(Hole.Segment segment) {
+        Set<Integer> partitions = new TreeSet<>(segment.partitionsBegun);
+        for (Hole.Segment earlier : segments.subList(0, segments.indexOf(segment))) {
+            for (Hole hole : earlier.holes) {
+                hole.losses.forEach(loss -> partitions.add(loss.entries.partitionId()));
+                if (hole.entry != null) {
+                    partitions.add(hole.entry.partitionId());
+                }
+            }
+        }
+        return partitions;
+    }
+
+    /** Adds the lost versions, when all losses have holes; the frame may move to a larger one. */
+    private void addVersions(Hole.Loss loss, List<Hole> candidates) {
+        List<Versions> versions = knownVersions.of(loss.entries);
+        if (versions.isEmpty()) {
+            return;
+        }
+        long needed =
+                loss.entries.withVersions(versions).lengthBytes() - loss.entries.lengthBytes();
+        Hole held =
+                candidates.stream()
+                        .filter(hole -> hole.losses.contains(loss))
+                        .findFirst()
+                        .orElseThrow();
+        held.losses.remove(loss);
+        Hole best =
+                candidates.stream()
+                        .filter(hole -> hasRoom(hole, loss))
+                        .max(
+                                Comparator.comparing((Hole hole) ->
+                                                leftBytes(hole) - loss.entries.lengthBytes()
+                                                                >= needed
+                                                        && knownVersions.isIn(hole, loss.entries))
+                                        .thenComparing(this::leftBytes))
+                        .orElse(held);
+        loss.take(versions, leftBytes(best));
+        best.losses.add(loss);
     }
 }

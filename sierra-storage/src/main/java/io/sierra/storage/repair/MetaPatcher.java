@@ -5,14 +5,13 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -113,12 +112,13 @@ public final class MetaPatcher {
     }
 
     private static boolean hasLongId(StoreFiles store, SegmentFile segment) throws IOException {
-        try (FrameScan scan = store.scan(segment)) {
-            boolean isFound = false;
-            for (Step step = scan.next(); !isFound && step != Step.END; step = scan.next()) {
-                isFound = step == Step.FRAME && scan.frame().hasLongStreamId();
+        try (FrameWalk frames = store.walk(segment, _ -> {})) {
+            while (frames.nextValid()) {
+                if (frames.frame().hasLongStreamId()) {
+                    return true;
+                }
             }
-            return isFound;
+            return false;
         }
     }
 

@@ -1,7 +1,6 @@
 package io.sierra.storage.repair;
 
 import io.sierra.storage.check.Finding.Loss;
-import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -53,14 +52,19 @@ record Patch(
         this(start, end, bytes, source, List.of(), List.of());
     }
 
-    /** The header of a segment. */
-    static Patch of(SegmentHeader header, Source source) {
-        ByteBuffer bytes = header.encode();
+    /** All bytes of a buffer, from this file offset on. */
+    static Patch of(ByteBuffer bytes, long start, Source source) {
         return new Patch(
-                0,
-                SegmentHeader.LENGTH_BYTES,
-                (target, offset) -> target.put(bytes.slice((int) offset, target.remaining())),
+                start,
+                start + bytes.capacity(),
+                (target, offset) ->
+                        target.put(bytes.slice((int) (offset - start), target.remaining())),
                 source);
+    }
+
+    static Patch zeros(long start, long end, Source source) {
+        return new Patch(
+                start, end, (target, _) -> target.put(new byte[target.remaining()]), source);
     }
 
     /** Whether something is given up with it, now or in the backup that it is from. */

@@ -10,10 +10,8 @@ import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.repair.RepairPlan.BadIndex;
 import io.sierra.storage.repair.RepairPlan.SegmentRepair;
-import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -138,11 +136,12 @@ public final class RepairPlanner {
         }
         CheckpointPatcher checkpoints = new CheckpointPatcher(view, bucketId, bytesRead);
         for (SegmentFile segment : view.segments(bucketId)) {
-            if (segment.kind() == SegmentFile.Kind.NOT_BEGUN) {
-                continue;
-            }
+
             String path = segment.id().dataFile();
-            checkpoints.patch(segment).ifPresent(patch -> patched.add(path, patch));
+            Patch checkpoint = checkpoints.patches().get(segment.id());
+            if (checkpoint != null) {
+                patched.add(path, checkpoint);
+            }
             if (!patched.patchesOf(path).isEmpty()) {
                 segments.add(new SegmentRepair(segment.id(), patched.patchesOf(path)));
             }
@@ -196,7 +195,7 @@ public final class RepairPlanner {
 
     /** Accepts losses; returns the partitions that lose something. */
     private Set<Integer> acceptLosses(int bucketId, Instant now) throws IOException {
-        LossAcceptance acceptance = LossAcceptance.of(view, bucketId, bytesRead, problems::add);
+        LossAcceptance acceptance = new LossAcceptance(view, bucketId, bytesRead, problems::add);
         AcceptedPatches patches =
                 new AcceptedPatches(view, acceptance, now.toEpochMilli() * NANOS_PER_MILLI);
         List<AcceptedLoss> losses = patches.losses(bucketId, bytesRead);
@@ -204,7 +203,7 @@ public final class RepairPlanner {
         if (!patches.beforehand().isEmpty()) {
             beforehand.add(
                     new SegmentRepair(
-                            acceptance.segments().getLast().file.id(), patches.beforehand()));
+                            acceptance.segments.getLast().file.id(), patches.beforehand()));
         }
         patches.patches()
                 .forEach((id, list) -> {
@@ -217,18 +216,7 @@ public final class RepairPlanner {
 
     /** The segment with its end as the next one tells it, which may have been damaged until now. */
     static SegmentFile withEnd(StoreFiles view, SegmentFile segment) throws IOException {
-        if (segment.kind() == SegmentFile.Kind.OPEN) {
-            return segment;
-        }
-        SegmentId next = segment.id().next();
-        long end;
-        try {
-            end = view.header(next).previousDataEnd();
-        } catch (CorruptSegmentException | NoSuchFileException _) {
-            end = SegmentFile.UNKNOWN_END;
-        }
-        return new SegmentFile(
-                segment.id(), segment.kind(), end, segment.lengthBytes(), segment.indexFiles());
+        return segment.hasSuccessor() ? segment.endingAt(view.dataEnd(segment.id())) : segment;
     }
 
     /** Sorts the findings of a check of the planned store. */

@@ -1,12 +1,11 @@
 package io.sierra.storage.repair;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -33,10 +32,10 @@ final class StreamNames {
     private void find(
             StoreFiles store, SegmentFile segment, Set<StreamKey> left, LongConsumer bytesRead)
             throws IOException {
-        try (FrameScan scan = store.scan(segment, false, bytesRead)) {
-            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
-                if (step == Step.FRAME && scan.frame().kind().hasEvents()) {
-                    find(scan.frame(), left);
+        try (FrameWalk frames = store.walk(segment, bytesRead)) {
+            while (!left.isEmpty() && frames.nextValid()) {
+                if (frames.frame().kind().hasEvents()) {
+                    find(frames.frame(), left);
                 }
             }
         }

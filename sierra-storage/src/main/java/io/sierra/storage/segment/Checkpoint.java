@@ -36,6 +36,18 @@ public final class Checkpoint {
             long nextSequence,
             long watermark,
             boolean damaged) {
+        /** Position before an entry, which the entry carries; its term is the latest possible. */
+        public static Position before(FrameReader entry) {
+            return new Position(
+                    entry.partitionId(),
+                    entry.chain(),
+                    entry.logIndex() - 1,
+                    entry.term(),
+                    entry.firstSequence(),
+                    /* watermark= */ entry.firstSequence(),
+                    /* damaged= */ false);
+        }
+
         /** Position of a partition without an entry, which no checkpoint names. */
         public static Position none(int partitionId) {
             return new Position(partitionId, 0, 0, 0, 0, 0, /* damaged= */ false);

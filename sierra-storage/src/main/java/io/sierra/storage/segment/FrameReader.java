@@ -110,6 +110,11 @@ public final class FrameReader {
         isBeforeZeros = true;
     }
 
+    /** Name of the file, for people. */
+    public String file() {
+        return file;
+    }
+
     public SegmentId segment() {
         return segment;
     }
@@ -255,6 +260,11 @@ public final class FrameReader {
     /** Offset at which the next frame begins, if there is one. */
     public long nextFileOffset() {
         return FrameLayout.align(base + frame + lengthBytes());
+    }
+
+    /** Bytes that the frame takes in its file, the gap to the next one included. */
+    public int storedBytes() {
+        return (int) FrameLayout.align(lengthBytes());
     }
 
     public FrameKind kind() {

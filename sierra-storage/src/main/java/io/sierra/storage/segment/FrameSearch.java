@@ -5,6 +5,8 @@ import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds frames in the file of a segment, after damage too. Bytes that the disk cannot read are
@@ -182,26 +184,25 @@ public final class FrameSearch implements AutoCloseable {
 
     /** Whether frames that were to be carried over are missing, with nothing written after them. */
     private boolean lacksCarriedEntries() throws IOException {
-        if (look(SegmentHeader.LENGTH_BYTES) != Verdict.VALID
-                || frame.kind() != FrameKind.CHECKPOINT) {
+        FrameWalk frames = FrameWalk.upTo(this, FrameWalk.UNKNOWN_END);
+        if (!frames.nextIfValid() || frame.kind() != FrameKind.CHECKPOINT) {
             return false;
         }
-        long offset = frame.nextFileOffset();
-        long end = offset + frame.carriedBytes();
-        while (offset < end && look(offset) == Verdict.VALID) {
-            offset = frame.nextFileOffset();
+        long end = frames.fileOffset() + frame.carriedBytes();
+        while (frames.fileOffset() < end) {
+            if (!frames.nextIfValid()) {
+                return isZeroFrom(end);
+            }
         }
-        return offset < end && isZeroFrom(end);
+        return false;
     }
 
     /** Largest {@code durableEnd} in the valid frames from {@code from} on, or -1 without any. */
     public long largestDurableEnd(long from) throws IOException {
         long largest = -1;
-        long offset = nextValid(from);
-        while (offset >= 0) {
-            look(offset);
+        FrameWalk frames = FrameWalk.upTo(this, FrameWalk.UNKNOWN_END).from(from);
+        while (frames.nextValid()) {
             largest = Math.max(largest, frame.durableEnd());
-            offset = nextValid(frame.nextFileOffset());
         }
         return largest;
     }
@@ -209,6 +210,36 @@ public final class FrameSearch implements AutoCloseable {
     /** Notes that a {@link Bookmark} proves all before this offset durable: no log ends there. */
     public void expectFramesUpTo(long fileOffset) {
         provenEnd = fileOffset;
+    }
+
+    /** Whether a frame had been written here, whatever is there now. */
+    boolean isFrameExpectedAt(long fileOffset) throws IOException {
+        // A segment that has begun has a checkpoint.
+        return fileOffset == SegmentHeader.LENGTH_BYTES
+                || fileOffset < provenEnd
+                || isLossKnownAt(fileOffset);
+    }
+
+    /** Whether nobody else writes to the file. */
+    boolean isQuiet() {
+        return contentEnd != Long.MAX_VALUE;
+    }
+
+    /** Positions of the partitions when the segment began; null if its checkpoint is damaged. */
+    public @Nullable List<Checkpoint.Position> checkpoint() throws IOException {
+        return look(SegmentHeader.LENGTH_BYTES) == Verdict.VALID
+                        && frame.kind() == FrameKind.CHECKPOINT
+                ? frame.checkpoint()
+                : null;
+    }
+
+    /** The error to report for a segment without a {@link #checkpoint}. */
+    public CorruptSegmentException checkpointProblem() throws IOException {
+        long first = SegmentHeader.LENGTH_BYTES;
+        return look(first) == Verdict.VALID
+                ? new CorruptSegmentException(
+                        frame.file(), first, "first frame", FrameKind.CHECKPOINT, frame.kind())
+                : problemAt(first);
     }
 
     /** Whether everything from {@code from} to the end of the file is zero. */
@@ -285,12 +316,10 @@ public final class FrameSearch implements AutoCloseable {
                     ? Interruption.CORRUPTION
                     : Interruption.TORN_TAIL;
         }
-        if (isZeroFrom(fileOffset)) {
-            return Interruption.END;
+        if (fileOffset == SegmentHeader.LENGTH_BYTES || isCutOff(fileOffset)) {
+            return Interruption.ROT_TO_THE_END;
         }
-        return fileOffset == SegmentHeader.LENGTH_BYTES || isCutOff(fileOffset)
-                ? Interruption.ROT_TO_THE_END
-                : Interruption.TORN_TAIL;
+        return isZeroFrom(fileOffset) ? Interruption.END : Interruption.TORN_TAIL;
     }
 
     /** Exclusive end of the frame here, or of its header if that cannot be trusted. */

@@ -78,6 +78,21 @@ public record LostEntries(
                 + (long) versions.size() * VERSIONS_LENGTH;
     }
 
+    /** Number of its versions for which a frame of this length has room. */
+    public int versionsThatFit(long lengthBytes) {
+        return Math.clamp(
+                (lengthBytes - FrameLayout.HEADER_LENGTH - COUNT_LENGTH) / VERSIONS_LENGTH,
+                0,
+                versions.size());
+    }
+
+    /**
+     * Sequences, or log indexes if these are more, see {@link SegmentHeader#withLossAcceptedAt}.
+     */
+    public long numbers() {
+        return Math.max(endSequence - firstSequence, lastLogIndex + 1 - logIndex);
+    }
+
     LogEntry entry() {
         return new LogEntry(
                 FrameKind.LOST,

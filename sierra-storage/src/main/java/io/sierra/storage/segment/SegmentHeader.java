@@ -1,5 +1,6 @@
 package io.sierra.storage.segment;
 
+import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -114,6 +115,23 @@ public record SegmentHeader(
             readAgain(file, head.clear());
         }
         return decode(head, segment, file.name());
+    }
+
+    /**
+     * Reads the header of a segment of a store.
+     *
+     * @throws CorruptSegmentException also if it is of another store
+     */
+    public static SegmentHeader read(Device device, SegmentId segment, UUID storeId)
+            throws IOException {
+        try (DeviceFile file = device.openForReading(segment.dataFile())) {
+            SegmentHeader header = read(file, segment);
+            if (!header.isOfStore(storeId)) {
+                throw new CorruptSegmentException(
+                        file.name(), 0, "store id", storeId, "that of another store");
+            }
+            return header;
+        }
     }
 
     /** Reads once more: all partitions of a bucket need it, so a passing error must not count. */

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class PartitionLogTest {
-    private final PartitionLog log = new PartitionLog(0);
+    private final PartitionLog log = new PartitionLog(0, _ -> {});
     private final List<UnconfirmedEntry> confirmed = new ArrayList<>();
 
     /** An entry with one event that follows the log's last. */

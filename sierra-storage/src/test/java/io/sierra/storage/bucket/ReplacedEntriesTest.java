@@ -8,11 +8,12 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.segment.FrameReader.Verdict;
+import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.segment.FrameSearch;
-import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ReplacedEntriesTest {
@@ -41,16 +42,13 @@ final class ReplacedEntriesTest {
             SegmentId segment = new SegmentId(0, 0, SegmentId.saltOf(store.meta().storeId()));
             ReplacedEntries entries = new ReplacedEntries();
 
-            try (FrameSearch search =
-                    new FrameSearch(segment, disk.openForReading(segment.dataFile()))) {
-                long at = SegmentHeader.LENGTH_BYTES;
-                while (search.look(at) == Verdict.VALID) {
-                    entries.follow(search.frame());
-                    at = search.frame().nextFileOffset();
-                }
+            try (FrameWalk frames =
+                    FrameWalk.ofNewest(
+                            new FrameSearch(segment, disk.openForReading(segment.dataFile())))) {
+                new LogWalk(List.of(0), entries).read(frames);
             }
 
-            assertThat(entries.keptCount()).as("the last one").isEqualTo(1);
+            assertThat(entries.kept()).as("the last one").hasSize(1);
         }
     }
 }

@@ -1,4 +1,4 @@
-package io.sierra.storage.bucket;
+package io.sierra.storage.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
@@ -17,32 +18,43 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Links of an entry to the one before, each tested alone: any one must be enough. */
-final class LogReplayTest {
+final class LogWalkTest {
     private static final SegmentId SEGMENT = new SegmentId(0, 0, 0);
     private static final int START = 64;
     private static final long TERM = 2;
 
-    private final PartitionLog log = new PartitionLog(0);
-    private final LogReplay replay = new LogReplay("the-file", Map.of(0, log));
+    private final LogWalk walk =
+            new LogWalk(
+                    List.of(0, 1),
+                    new LogWalk.Listener() {
+                        @Override
+                        public boolean stopsAtLosses() {
+                            return true;
+                        }
+                    });
 
     @BeforeEach
-    void applyTheFirst() {
-        assertThat(replay.apply(entry(1, TERM, 0, 0))).isSameAs(log);
-        assertThat(log.digest()).isNotZero();
+    void followTheFirst() {
+        walk.follow(entry(1, TERM, 0, 0));
+        assertThat(digest()).isNotZero();
+    }
+
+    private int digest() {
+        return walk.positionOf(0).digest();
     }
 
     @Test
-    void apply_whatFollows_isTaken() {
-        assertThat(replay.apply(entry(2, TERM, 1, log.digest()))).isSameAs(log);
-        assertThat(log.nextSequence()).isEqualTo(2);
-        assertThat(log.damage()).isNull();
+    void follow_whatFollows_isTaken() {
+        walk.follow(entry(2, TERM, 1, digest()));
+
+        assertThat(walk.positionOf(0).nextSequence()).isEqualTo(2);
+        assertThat(walk.isWhole(0)).isTrue();
     }
 
     @ParameterizedTest(name = "{0}")
@@ -54,13 +66,38 @@ final class LogReplayTest {
         "chain, 2, 2, 1, 1",
         "term, 2, 1, 1, 0"
     })
-    void apply_whatDoesNotFollow_takesThePartitionOutOfService(
+    void follow_whatDoesNotFollow_isALoss(
             String what, long logIndex, long term, long firstSequence, int chainOff) {
-        assertThat(replay.apply(entry(logIndex, term, firstSequence, log.digest() + chainOff)))
-                .isNull();
-        assertThat(log.damage())
+        walk.follow(entry(logIndex, term, firstSequence, digest() + chainOff));
+
+        assertThat(walk.lossOf(0))
                 .startsWith("the-file at offset 64: " + what + " of partition 0 should be ");
-        assertThat(log.nextSequence()).isEqualTo(1);
+        assertThat(walk.positionOf(0).nextSequence()).isEqualTo(1);
+    }
+
+    @Test
+    void damageWithoutAHeader_leavesInDoubtWhatNoLaterEntryProves() {
+        DamagedRange damage = new DamagedRange(0, 1_024, 2_048, "bad", null);
+        walk.noteDamage(damage);
+        walk.follow(entry(2, TERM, 1, digest()));
+
+        assertThat(walk.isWhole(0)).isTrue();
+        assertThat(walk.doubtsOf(1)).containsExactly(damage);
+        assertThat(walk.lossOf(1)).isNull();
+    }
+
+    @Test
+    void damageWithAHeader_isALossOfItsPartitionAlone() {
+        walk.noteDamage(
+                new DamagedRange(
+                        0,
+                        1_024,
+                        2_048,
+                        "bad",
+                        new DamagedRange.Header(FrameKind.EVENTS, 1, 1, 0, 1)));
+
+        assertThat(walk.isWhole(0)).isTrue();
+        assertThat(walk.lossOf(1)).isEqualTo("bad");
     }
 
     /** A frame with one event. */

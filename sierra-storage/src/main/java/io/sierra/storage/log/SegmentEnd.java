@@ -1,0 +1,103 @@
+package io.sierra.storage.log;
+
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.Bookmark;
+import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * End of a sealed segment, as far as later segments tell it.
+ *
+ * <p>The header of the next segment holds the end of the frames, and its checkpoint the last entry
+ * of each partition. Either may be damaged. The first later frame that concerns a partition can
+ * replace the checkpoint: an entry, which carries index and digest of the one before it, or a later
+ * checkpoint. All frames up to there are read for that.
+ */
+public final class SegmentEnd {
+    private final Map<Integer, Position> positions = new HashMap<>();
+    private final long dataEnd;
+
+    /** Whether a checkpoint was read, so that a partition without a position has no entry. */
+    private boolean isComplete;
+
+    private SegmentEnd(long dataEnd) {
+        this.dataEnd = dataEnd;
+    }
+
+    /** Reads the end of a segment; null if the next segment has no file. */
+    public static @Nullable SegmentEnd of(Device device, SegmentId segment, UUID storeId)
+            throws IOException {
+        SegmentId next = segment.next();
+        if (!device.exists(next.dataFile())) {
+            return null;
+        }
+        SegmentEnd end = new SegmentEnd(dataEndOf(device, segment, storeId));
+        for (; !end.isComplete && device.exists(next.dataFile()); next = next.next()) {
+            end.read(new FrameSearch(next, device.openForReading(next.dataFile())));
+        }
+        return end;
+    }
+
+    /** The end of a part of a segment. */
+    public static SegmentEnd at(Bookmark bookmark) {
+        SegmentEnd end = new SegmentEnd(bookmark.fileOffset());
+        end.complete(bookmark.positions());
+        return end;
+    }
+
+    /** Exclusive end of a segment's frames; {@link FrameWalk#UNKNOWN_END} if no header tells it. */
+    public static long dataEndOf(Device device, SegmentId segment, UUID storeId)
+            throws IOException {
+        try {
+            return SegmentHeader.read(device, segment.next(), storeId).previousDataEnd();
+        } catch (CorruptSegmentException | NoSuchFileException _) {
+            return FrameWalk.UNKNOWN_END;
+        }
+    }
+
+    private void read(FrameSearch later) throws IOException {
+        try (FrameWalk frames = FrameWalk.upTo(later, FrameWalk.UNKNOWN_END)) {
+            List<Position> checkpoint = later.checkpoint();
+            if (checkpoint != null) {
+                complete(checkpoint);
+            }
+            while (!isComplete && frames.nextValid()) {
+                if (frames.frame().kind().isLogEntry()) {
+                    positions.putIfAbsent(
+                            frames.frame().partitionId(), Position.before(frames.frame()));
+                }
+            }
+        }
+    }
+
+    private void complete(List<Position> checkpoint) {
+        checkpoint.forEach(position -> positions.putIfAbsent(position.partitionId(), position));
+        isComplete = true;
+    }
+
+    /** Whether {@link #dataEnd} is known. */
+    public boolean hasDataEnd() {
+        return dataEnd != FrameWalk.UNKNOWN_END;
+    }
+
+    /** Exclusive end of the segment's frames, see {@link #dataEndOf}. */
+    public long dataEnd() {
+        return dataEnd;
+    }
+
+    /** Confirmed position of a partition at that end; null if it is unknown. */
+    public @Nullable Position positionOf(int partitionId) {
+        return positions.getOrDefault(partitionId, isComplete ? Position.none(partitionId) : null);
+    }
+}
