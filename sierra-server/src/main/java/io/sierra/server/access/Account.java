@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import io.sierra.storage.concurrent.Published;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,19 +9,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Account {
     private final String name;
-    private volatile User user;
+    @Published private volatile Rights rights;
 
-    /** The same as {@link #user}, but null if the user may do everything. */
-    private volatile @Nullable User limits;
+    /** A user, and the same again unless the user may do everything. */
+    private record Rights(User user, @Nullable User limits) {
+        Rights(User user) {
+            this(user, user.isUnlimited() ? null : user);
+        }
+    }
 
     Account(User user) {
         this.name = user.name();
-        this.user = user;
-        this.limits = limitsOf(user);
-    }
-
-    private static @Nullable User limitsOf(User user) {
-        return user.isUnlimited() ? null : user;
+        this.rights = new Rights(user);
     }
 
     /** The name used to log in. */
@@ -30,16 +30,15 @@ public final class Account {
 
     /** The user with the present rights. */
     public User user() {
-        return user;
+        return rights.user();
     }
 
     /** The same, or null if the user may do everything, as on most servers. */
     public @Nullable User limits() {
-        return limits;
+        return rights.limits();
     }
 
     void change(User newUser) {
-        limits = limitsOf(newUser);
-        user = newUser;
+        rights = new Rights(newUser);
     }
 }

@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import io.sierra.storage.concurrent.Published;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class Accounts {
     private final Map<String, Account> accounts = new ConcurrentSkipListMap<>();
     private final Account everybody;
-    private volatile Consumer<Set<Account>> listener = _ -> {};
+    @Published private volatile Consumer<Set<Account>> listener = _ -> {};
 
     /** Begins with {@code defaultUser}, which always exists. */
     Accounts(User defaultUser) {
@@ -44,8 +45,11 @@ public final class Accounts {
         return accounts.get(account.name()) == account;
     }
 
-    /** Replaces all users. The map is by name and contains the default user. */
-    synchronized void replace(Map<String, User> users) {
+    /**
+     * Replaces all users. The map is by name and contains the default user. Only the {@link
+     * UserStore} calls this, for one change at a time.
+     */
+    void replace(Map<String, User> users) {
         Set<Account> changed = new HashSet<>(accounts.values());
         changed.removeIf(account -> users.containsKey(account.name()));
         for (Account gone : changed) {

@@ -11,6 +11,7 @@ import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.PartitionUnreachableException;
@@ -67,7 +68,7 @@ final class StoredUsers implements UserStore {
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** Whether the stream has been read once up to its end of that time. */
-    private volatile boolean hasRead;
+    @Published private volatile boolean hasRead;
 
     /** Users by name, as of {@link #nextVersion} in the stream. */
     private Map<String, User> users;
@@ -188,7 +189,8 @@ final class StoredUsers implements UserStore {
         }
     }
 
-    private synchronized void refresh() throws IOException {
+    private void refresh() throws IOException {
+        assert Thread.holdsLock(this);
         long end = node.reader().watermark(partitionId);
         if (end == lookedAt) {
             return;

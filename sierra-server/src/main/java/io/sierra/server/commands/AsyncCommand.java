@@ -117,7 +117,10 @@ public final class AsyncCommand {
     /** One asynchronous command. */
     public final class Run implements Completion {
         private final @Nullable KnownCommand command;
-        private volatile @Nullable Runnable next;
+        private @Nullable Runnable next;
+
+        /** Written by another thread, read after the queue has handed this over. */
+        private @Nullable Runnable handedOver;
 
         private Run(@Nullable KnownCommand command) {
             this.command = command;
@@ -125,15 +128,19 @@ public final class AsyncCommand {
 
         /** Ends the work and leaves the rest to the event loop. */
         public void goOn(Runnable rest) {
-            next = rest;
-            if (!connection().eventLoop().inEventLoop()) {
+            if (connection().eventLoop().inEventLoop()) {
+                next = rest;
+            } else {
+                handedOver = rest;
                 connection().completions().completed(this);
                 connection().completions().flush();
             }
         }
 
         @Override
-        public void onEventLoop() {} // the connection checks whether it can go on
+        public void onEventLoop() {
+            next = handedOver; // the connection checks whether it can go on
+        }
 
         @Override
         public int heldBytes() {

@@ -5,7 +5,6 @@ import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.Completion;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +50,7 @@ final class LatestStart {
         Search begun = new Search(partitionIds.length);
         search = begun;
         for (int id : partitionIds) {
-            node.findLatestEnd(id, (_, _) -> begun.onFound());
+            node.findLatestEnd(id, (_, _) -> begun.tell());
         }
         var _ = connection.eventLoop().schedule(begun::end, PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -67,26 +66,22 @@ final class LatestStart {
         isFound = false;
     }
 
-    /** Search for the ends of some partitions, on any threads. */
+    /** Search for the ends of some partitions. It comes to the event loop once for each answer. */
     private final class Search implements Completion {
-        private final AtomicInteger missing;
+        private int missing;
 
         private Search(int partitions) {
-            missing = new AtomicInteger(partitions);
-        }
-
-        private void onFound() {
-            if (missing.decrementAndGet() == 0) {
-                tell();
-            }
+            missing = partitions;
         }
 
         private void end() {
-            if (missing.getAndSet(0) > 0) {
+            if (search == this) {
+                missing = 0;
                 tell();
             }
         }
 
+        /** Any thread. */
         private void tell() {
             connection.completions().completed(this);
             connection.completions().flush();
@@ -94,7 +89,8 @@ final class LatestStart {
 
         @Override
         public void onEventLoop() {
-            if (search == this) {
+            missing--;
+            if (search == this && missing <= 0) {
                 search = null;
                 isFound = true;
             }

@@ -2,6 +2,7 @@ package io.sierra.server.connection;
 
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.RequestMemory;
+import io.sierra.storage.concurrent.Published;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
@@ -35,7 +36,7 @@ public final class MemoryBudget {
     /** Replies and pushes that other threads have made and no event loop has taken over. */
     private final AtomicLong underWay = new AtomicLong();
 
-    private volatile boolean closed;
+    @Published private volatile boolean closed;
 
     MemoryBudget(long limitBytes) {
         this.limitBytes = limitBytes;

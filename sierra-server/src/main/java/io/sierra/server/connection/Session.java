@@ -18,20 +18,22 @@ public final class Session {
     private final long id;
     private final long startedAtNanos = System.nanoTime();
     private boolean negotiated;
-    @Published private volatile RespVersion version;
-    @Published private volatile String name = "";
-    @Published private volatile String libraryName = "";
-    @Published private volatile String libraryVersion = "";
+    @Published private volatile Greeting greeting;
+    @Published private volatile Mode mode = new Mode(0, 0, NO_TRANSACTION);
     @Published private volatile @Nullable KnownCommand lastCommand;
     @Published private volatile long activeAtNanos = startedAtNanos;
-    @Published private volatile int channels;
-    @Published private volatile int patterns;
-    @Published private volatile int queuedCommands = NO_TRANSACTION;
+
+    /** What the client has said of itself. */
+    private record Greeting(
+            RespVersion version, String name, String libraryName, String libraryVersion) {}
+
+    /** What its earlier commands have left for the next ones. */
+    private record Mode(int channels, int patterns, int queuedCommands) {}
 
     Session(long id, DefaultProtocol defaultProtocol) {
         this.id = id;
         this.defaultProtocol = defaultProtocol;
-        this.version = initialVersion();
+        this.greeting = new Greeting(initialVersion(), "", "", "");
     }
 
     /** Number of the connection; counts from 1, never used twice. */
@@ -40,43 +42,43 @@ public final class Session {
     }
 
     public RespVersion version() {
-        return version;
+        return greeting.version();
     }
 
     /** Sets the version that the client has named in HELLO. */
     public void negotiate(RespVersion wanted) {
         negotiated = true;
-        version = wanted;
+        greeting = new Greeting(wanted, name(), libraryName(), libraryVersion());
     }
 
     public String name() {
-        return name;
+        return greeting.name();
     }
 
     public void name(String newName) {
-        name = newName;
+        greeting = new Greeting(version(), newName, libraryName(), libraryVersion());
     }
 
     public String libraryName() {
-        return libraryName;
+        return greeting.libraryName();
     }
 
     /** Sets the library. SierraDB's Rust client sends no HELLO and needs maps all the same. */
     public void libraryName(String newName) {
-        libraryName = newName;
-        if (!negotiated
-                && defaultProtocol == DefaultProtocol.AUTO
-                && newName.equals(RUST_LIBRARY)) {
-            version = RespVersion.RESP3;
-        }
+        boolean needsMaps =
+                !negotiated
+                        && defaultProtocol == DefaultProtocol.AUTO
+                        && newName.equals(RUST_LIBRARY);
+        RespVersion version = needsMaps ? RespVersion.RESP3 : version();
+        greeting = new Greeting(version, name(), newName, libraryVersion());
     }
 
     public String libraryVersion() {
-        return libraryVersion;
+        return greeting.libraryVersion();
     }
 
     public void libraryVersion(String newVersion) {
-        libraryVersion = newVersion;
+        greeting = new Greeting(version(), name(), libraryName(), newVersion);
     }
 
     public String lastCommand() {
@@ -99,30 +101,30 @@ public final class Session {
 
     /** Sets how many channels and patterns the client listens to. */
     public void listensTo(int newChannels, int newPatterns) {
-        channels = newChannels;
-        patterns = newPatterns;
+        mode = new Mode(newChannels, newPatterns, queuedCommands());
     }
 
     /** Whether the client has channels or patterns. */
     public boolean listens() {
-        return channels + patterns > 0;
+        Mode now = mode;
+        return now.channels() + now.patterns() > 0;
     }
 
     public int channels() {
-        return channels;
+        return mode.channels();
     }
 
     public int patterns() {
-        return patterns;
+        return mode.patterns();
     }
 
     /** Sets how many commands wait for EXEC. */
     public void queues(int commands) {
-        queuedCommands = commands;
+        mode = new Mode(channels(), patterns(), commands);
     }
 
     public int queuedCommands() {
-        return queuedCommands;
+        return mode.queuedCommands();
     }
 
     public long ageSeconds() {
@@ -135,9 +137,8 @@ public final class Session {
 
     /** Resets the session, as RESET does. */
     public void reset() {
-        name = "";
         negotiated = false;
-        version = RespVersion.RESP2;
+        greeting = new Greeting(RespVersion.RESP2, "", libraryName(), libraryVersion());
     }
 
     private RespVersion initialVersion() {

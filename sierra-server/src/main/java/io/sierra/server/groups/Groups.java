@@ -13,9 +13,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -50,10 +52,14 @@ public final class Groups implements AutoCloseable {
     private final Presence presence;
     private final Duration memberTimeout;
 
-    /** Groups with members on this node, by name. */
-    private final Map<String, LocalGroup> joined = new HashMap<>();
+    /**
+     * Groups with members on this node, by name. A join and the end of a group both compute its
+     * entry, so no join goes to a group whose thread has ended.
+     */
+    private final Map<String, LocalGroup> joined = new ConcurrentHashMap<>();
 
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService threads =
+            Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("sierra-group").factory());
 
     /** The groups of a node's store, with the default timeout. */
     public Groups(Node node) {
@@ -105,11 +111,28 @@ public final class Groups implements AutoCloseable {
      */
     public void join(String name, GroupMember member, Start start)
             throws GroupException, IOException {
-        expectJoin(name).join(member, start);
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        joined.compute(
+                name,
+                (_, known) -> {
+                    LocalGroup group = known == null ? begin(name) : known;
+                    group.joinSoon(member, start, done);
+                    return group;
+                });
+        try {
+            done.join();
+        } catch (CompletionException e) {
+            switch (e.getCause()) {
+                case GroupException refusal -> throw refusal;
+                case IOException failure -> throw failure;
+                case RuntimeException defect -> throw defect;
+                case null, default -> throw e;
+            }
+        }
     }
 
     /** Removes a member, whose partitions others get. Never blocks. */
-    public synchronized void leave(String name, GroupMember member) {
+    public void leave(String name, GroupMember member) {
         LocalGroup group = joined.get(name);
         if (group != null) {
             group.leave(member);
@@ -117,45 +140,34 @@ public final class Groups implements AutoCloseable {
     }
 
     /** Tells members of their partitions now, and not only with the next look. Never blocks. */
-    public synchronized void lookSoon(String name) {
+    public void lookSoon(String name) {
         LocalGroup group = joined.get(name);
         if (group != null) {
             group.lookSoon();
         }
     }
 
-    private synchronized LocalGroup expectJoin(String name) {
+    private LocalGroup begin(String name) {
         LocalGroup group =
-                joined.computeIfAbsent(
-                        name,
-                        _ -> {
-                            LocalGroup begun =
-                                    new LocalGroup(
-                                            new GroupStream(node, streamOf(name)),
-                                            presence,
-                                            memberTimeout);
-                            threads.execute(() -> attend(name, begun));
-                            return begun;
-                        });
-        group.expectJoin();
+                new LocalGroup(new GroupStream(node, streamOf(name)), presence, memberTimeout);
+        threads.execute(() -> attend(name, group));
         return group;
     }
 
     /** Looks after a group until it has no members here. */
     private void attend(String name, LocalGroup group) {
         try {
-            group.look();
-            while (!forgot(name, group)) {
+            do {
                 group.pause();
                 group.look();
-            }
+            } while (joined.computeIfPresent(name, (_, _) -> group.isOver() ? null : group)
+                    != null);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
+        } finally {
+            joined.remove(name, group);
+            group.abandon();
         }
-    }
-
-    private synchronized boolean forgot(String name, LocalGroup group) {
-        return group.isOver() && joined.remove(name, group);
     }
 
     /** Sets the positions of a group; its members go on there. */
@@ -241,15 +253,11 @@ public final class Groups implements AutoCloseable {
         threads.shutdown();
         try {
             if (!threads.awaitTermination(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warn("the last acknowledgements of groups are not stored: {}", joinedNames());
+                LOG.warn("the last acknowledgements of groups are not stored: {}", joined.keySet());
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         threads.shutdownNow();
-    }
-
-    private synchronized List<String> joinedNames() {
-        return List.copyOf(joined.keySet());
     }
 }

@@ -1,10 +1,12 @@
 package io.sierra.server.groups;
 
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupMember.Wait;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -12,10 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * members, by changes of the state in the group's stream. So whatever a node misses while it is cut
  * off or down, the others can do in its place.
  *
- * <p>Whoever holds the lock may wait for the store, so event loops call only methods without it.
+ * <p>One thread owns it, which may wait for the store. Others reach it through its mailbox, by the
+ * methods that never block.
  */
 final class LocalGroup {
     private static final Logger LOG = LoggerFactory.getLogger(LocalGroup.class);
@@ -46,16 +49,13 @@ final class LocalGroup {
     private final Presence presence;
     private final MemberTimeout timeout;
 
-    /** Permits for looks before their time. */
-    private final Semaphore wanted = new Semaphore(0);
+    /** Requests of other threads: a few for each member. Each makes the next look come at once. */
+    private final BlockingQueue<Message> mailbox = new LinkedBlockingQueue<>();
 
     private final Map<UUID, GroupMember> members = new LinkedHashMap<>();
 
-    /** Number of joins that are under way or about to begin. */
-    private final AtomicInteger joins = new AtomicInteger();
-
     /** Members that have ended, until the state is known to be without them. */
-    private final Map<UUID, GroupMember> leaving = new ConcurrentHashMap<>();
+    private final Map<UUID, GroupMember> leaving = new HashMap<>();
 
     /** Members whose positions have to be stored. */
     private final Set<GroupMember> moved = new HashSet<>();
@@ -75,24 +75,64 @@ final class LocalGroup {
         this.presence = presence;
     }
 
-    /**
-     * Keeps the group from being {@linkplain #isOver over} before a {@link #join}. Never blocks.
-     */
-    void expectJoin() {
-        joins.incrementAndGet();
+    private sealed interface Message {
+        record Join(GroupMember member, Groups.Start start, CompletableFuture<Void> done)
+                implements Message {}
+
+        record Leave(GroupMember member) implements Message {}
+
+        record Look() implements Message {}
     }
 
-    /** Adds an expected member, which hears of its partitions by the next {@link #look}. */
-    void join(GroupMember member, Groups.Start start) throws GroupException, IOException {
-        try {
-            add(member, start);
-        } finally {
-            joins.decrementAndGet();
+    /** Asks for a {@link #join}, whose outcome completes {@code done}. Never blocks. */
+    void joinSoon(GroupMember member, Groups.Start start, CompletableFuture<Void> done) {
+        mailbox.add(new Message.Join(member, start, done));
+    }
+
+    /** Removes a member with the next {@link #look}. Never blocks. */
+    void leave(GroupMember member) {
+        mailbox.add(new Message.Leave(member));
+    }
+
+    /** Makes the next look come at once. Never blocks. */
+    void lookSoon() {
+        mailbox.add(new Message.Look());
+    }
+
+    /** Waits until the next look is due, or somebody asks for it. */
+    void pause() throws InterruptedException {
+        Message first = mailbox.poll(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        if (first != null) {
+            onMessage(first);
         }
     }
 
-    private synchronized void add(GroupMember member, Groups.Start start)
-            throws GroupException, IOException {
+    private void onMessage(Message message) {
+        switch (message) {
+            case Message.Join(var member, var start, var done) -> {
+                try {
+                    join(member, start);
+                    done.complete(null);
+                } catch (GroupException | IOException | RuntimeException | Error e) {
+                    done.completeExceptionally(e);
+                }
+            }
+            case Message.Leave(var member) -> leaving.put(member.id(), member);
+            case Message.Look() -> {}
+        }
+    }
+
+    /** Refuses the joins in the mailbox, as its thread ends. */
+    void abandon() {
+        for (Message message : mailbox) {
+            if (message instanceof Message.Join join) {
+                join.done().completeExceptionally(new GroupException(new Failure.ShuttingDown()));
+            }
+        }
+    }
+
+    /** Adds a member, which hears of its partitions by the next {@link #look}. */
+    void join(GroupMember member, Groups.Start start) throws GroupException, IOException {
         leaving.put(member.id(), member); // an append that fails may be stored even so
         stream.findLatest();
         for (int i = 0; i < GroupStream.MAX_ATTEMPTS; i++) {
@@ -118,22 +158,16 @@ final class LocalGroup {
         throw GroupStream.tooManyChanges();
     }
 
-    /** Removes a member with the next {@link #look}. Never blocks. */
-    void leave(GroupMember member) {
-        leaving.put(member.id(), member);
-        lookSoon();
-    }
-
-    /**
-     * Whether there are no members, and the store knows it. For the thread that {@linkplain #look
-     * looks}; never blocks.
-     */
+    /** Whether there are no members, the store knows it, and nobody asks for anything. */
     boolean isOver() {
-        return joins.get() == 0 && members.isEmpty() && leaving.isEmpty();
+        return mailbox.isEmpty() && members.isEmpty() && leaving.isEmpty();
     }
 
     /** Does what is due: called every {@link #PAUSE_MILLIS}. */
-    synchronized void look() {
+    void look() {
+        List<Message> messages = new ArrayList<>();
+        mailbox.drainTo(messages);
+        messages.forEach(this::onMessage);
         List<GroupMember> ended = List.copyOf(leaving.values());
         ended.forEach(member -> members.remove(member.id()));
         if (members.isEmpty() && ended.isEmpty()) {
@@ -218,17 +252,6 @@ final class LocalGroup {
             }
         }
         silentSince.keySet().removeIf(member -> group == null || !group.has(member));
-    }
-
-    /** Waits until the next look is due, or somebody asks for it. */
-    void pause() throws InterruptedException {
-        var _ = wanted.tryAcquire(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-        wanted.drainPermits();
-    }
-
-    /** Makes the next look come at once. Never blocks. */
-    void lookSoon() {
-        wanted.release();
     }
 
     /**

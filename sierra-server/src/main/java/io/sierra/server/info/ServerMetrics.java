@@ -1,5 +1,6 @@
 package io.sierra.server.info;
 
+import io.sierra.storage.concurrent.Published;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,7 +21,7 @@ public final class ServerMetrics {
     private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
     private final NamesInUse channels = new NamesInUse();
     private final NamesInUse patterns = new NamesInUse();
-    private volatile long commandsPerSecond;
+    @Published private volatile long commandsPerSecond;
     private long commandsAtLastTick;
 
     /**

@@ -1,6 +1,7 @@
 package io.sierra.server.info;
 
 import io.sierra.server.resp.Arguments;
+import io.sierra.storage.concurrent.Published;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayDeque;
@@ -14,8 +15,8 @@ import java.util.concurrent.TimeUnit;
  * The last slow commands, as Redis's {@code SLOWLOG}. The time runs from when a command was read
  * until its reply was ready, so an append includes the sync of the disk.
  *
- * <p>Any thread. A command that is not slow costs one comparison. An entry takes some 5 KB at most,
- * since arguments are cut.
+ * <p>Any thread. A command that is not slow takes no lock. An entry takes some 5 KB at most, since
+ * arguments are cut.
  */
 public final class SlowLog {
     /** Stands for elements that are not shown, as in Redis. */
@@ -29,9 +30,8 @@ public final class SlowLog {
 
     private final Clock clock;
     private final Deque<Entry> entries = new ArrayDeque<>();
-    private volatile long slowerThanMicros;
-    private volatile long slowerThanNanos;
-    private volatile int maxLength;
+    @Published private volatile long slowerThanMicros;
+    @Published private volatile int maxLength;
     private long nextId;
 
     /**
@@ -60,7 +60,8 @@ public final class SlowLog {
 
     /** Whether a command that took this time belongs here. */
     public boolean isSlow(long nanos) {
-        return nanos >= slowerThanNanos;
+        long micros = slowerThanMicros;
+        return micros >= 0 && TimeUnit.NANOSECONDS.toMicros(nanos) >= micros;
     }
 
     /**
@@ -111,7 +112,6 @@ public final class SlowLog {
     /** Keeps commands that take at least this time; 0 keeps all, a negative number none. */
     public void slowerThanMicros(long micros) {
         slowerThanMicros = micros;
-        slowerThanNanos = micros < 0 ? Long.MAX_VALUE : TimeUnit.MICROSECONDS.toNanos(micros);
     }
 
     /** See {@link #maxLength(int)}. */

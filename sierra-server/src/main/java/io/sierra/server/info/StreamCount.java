@@ -2,6 +2,7 @@ package io.sierra.server.info;
 
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +20,7 @@ final class StreamCount {
 
     private final Partitioning partitioning;
     private final EventReader reader;
-    private volatile long last;
+    @Published private volatile long last;
     private CompletableFuture<Void> counting = CompletableFuture.completedFuture(null);
 
     StreamCount(Partitioning partitioning, EventReader reader) {

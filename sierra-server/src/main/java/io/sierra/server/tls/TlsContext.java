@@ -4,6 +4,7 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.sierra.storage.concurrent.Published;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,9 +37,7 @@ public final class TlsContext implements AutoCloseable {
     }
 
     private final TlsFiles files;
-    private volatile Loaded loaded;
-
-    private volatile boolean isCurrent = true;
+    @Published private volatile Loaded loaded;
 
     /** Contents of the files at the last look; {@link #isRead} tells if they were loaded. */
     private List<ByteBuffer> seen;
@@ -52,7 +51,7 @@ public final class TlsContext implements AutoCloseable {
         this.loaded = load(files);
     }
 
-    private record Loaded(SslContext context, Instant end) {}
+    private record Loaded(SslContext context, Instant end, boolean isCurrent) {}
 
     /**
      * Reads the files.
@@ -79,7 +78,7 @@ public final class TlsContext implements AutoCloseable {
 
     /** Whether this is the certificate in the files; if not, theirs is not valid. */
     public boolean isCurrent() {
-        return isCurrent;
+        return loaded.isCurrent;
     }
 
     /** Watches the files from now on, until this is closed. */
@@ -110,9 +109,8 @@ public final class TlsContext implements AutoCloseable {
             isRead = true;
             try {
                 loaded = load(files);
-                isCurrent = true;
             } catch (TlsFileException | RuntimeException e) {
-                isCurrent = false;
+                loaded = new Loaded(loaded.context, loaded.end, /* isCurrent= */ false);
                 LOG.warn("the old certificate is kept: {}", e.getMessage());
             }
         }
@@ -134,7 +132,7 @@ public final class TlsContext implements AutoCloseable {
         try {
             SslContext context = builder.build();
             tellOf(files, end);
-            return new Loaded(context, end);
+            return new Loaded(context, end, /* isCurrent= */ true);
         } catch (SSLException e) {
             throw new TlsFileException(
                     "tls.certificate", files.certificate(), String.valueOf(e.getMessage()), e);

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -122,7 +123,6 @@ final class LocalGroupTest {
     }
 
     private void join(GroupMember member) throws Exception {
-        group.expectJoin();
         group.join(member, () -> new long[store.partitioning().partitionCount()]);
     }
 
@@ -340,6 +340,17 @@ final class LocalGroupTest {
             assertThat(groups.listNearby()).isEmpty();
             assertThat(groups.list()).hasSize(1);
         }
+    }
+
+    @Test
+    void join_thatWaitsInTheMailbox_keepsTheGroup_andFailsIfItIsAbandoned() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        group.joinSoon(new TestMember(ALL), () -> new long[0], done);
+        assertThat(group.isOver()).isFalse();
+
+        group.abandon();
+
+        assertThat(done).isCompletedExceptionally();
     }
 
     @Test

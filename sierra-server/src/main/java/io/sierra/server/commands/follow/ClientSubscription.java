@@ -16,6 +16,7 @@ import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventView;
 import java.io.IOException;
 import java.util.Objects;
@@ -46,7 +47,7 @@ public final class ClientSubscription implements Subscriber {
     private final AtomicBoolean awaitsRoom = new AtomicBoolean();
 
     /** Whether nothing more of it is to be sent. */
-    private volatile boolean silenced;
+    @Published private volatile boolean silenced;
 
     /** Number of events handed to the event loop. */
     private final AtomicLong sentEvents = new AtomicLong();
