@@ -1,8 +1,10 @@
 package io.sierra.cluster.subscription;
 
 import io.sierra.cluster.remote.OlderReleaseException;
+import io.sierra.cluster.subscription.WatchedSources.Entry;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.PartitionUnreachableException;
@@ -15,6 +17,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,17 +40,14 @@ public final class LongPoll {
     private static final int SLICE_EVENTS = 10_000;
 
     private final SubscriptionOwner owner;
-    private final List<WatchedSource> watchedSources = new ArrayList<>();
+    private final WatchedSources sources;
     private final Worker worker;
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
 
     /** Set by the first of two: the worker with its answer, or {@link #cancel}. */
     private final AtomicBoolean ended = new AtomicBoolean();
 
-    /** Sources with arrivals. */
-    private final ArrivalQueue<WatchedSource> arrived = new ArrivalQueue<>();
-
-    private volatile boolean mayWait;
+    @Published private volatile boolean mayWait;
 
     LongPoll(
             List<? extends Source> sources,
@@ -58,12 +58,12 @@ public final class LongPoll {
             boolean tellsNext,
             PollListener listener,
             SubscriptionOwner owner,
-            Executor executor) {
+            Function<int[], Executor> threads) {
         this.owner = owner;
         this.mayWait = mayWait;
-        for (Source source : sources) {
-            watchedSources.add(new WatchedSource(watchedSources.size(), source));
-        }
+        this.sources = new WatchedSources(sources, owner.tails(), new Arrivals());
+        int[] partitionIds = this.sources.partitionIds();
+        Executor executor = task -> threads.apply(partitionIds).execute(task);
         this.worker = new Worker(executor, filter, search, count, tellsNext, listener);
     }
 
@@ -94,33 +94,23 @@ public final class LongPoll {
 
     /** Approximate memory that it takes. */
     public long heldBytes() {
-        return (long) Source.HELD_BYTES * sourceCount();
+        return sources.heldBytes();
     }
 
     /** Number of streams or partitions. */
     int sourceCount() {
-        return watchedSources.size();
+        return sources.size();
     }
 
-    /** A source on its way through {@link #arrived}. */
-    private final class WatchedSource extends ArrivalQueue.Entry implements Watcher {
-        final int index;
-        final Source source;
-
-        WatchedSource(int index, Source source) {
-            this.index = index;
-            this.source = source;
+    /** Wakes the worker. */
+    private final class Arrivals implements WatchedSources.Listener {
+        @Override
+        public void onQueued() {
+            worker.signal();
         }
 
         @Override
-        public void onArrival() {
-            if (arrived.add(this)) {
-                worker.signal();
-            }
-        }
-
-        @Override
-        public void onFailure(Failure reason) {
+        public void onFailure(Entry entry, Failure reason) {
             if (failure.compareAndSet(null, reason)) {
                 worker.signal();
             }
@@ -143,7 +133,7 @@ public final class LongPoll {
         private final PollListener listener;
 
         /** Sources to read before the next decision, in the order of the command. */
-        private List<WatchedSource> round = watchedSources;
+        private List<Entry> round = sources.all();
 
         private boolean roundOfAll = true;
 
@@ -151,7 +141,7 @@ public final class LongPoll {
         private int looked;
 
         /** Sources of this round that have more events, none of which was found so far. */
-        private List<WatchedSource> unfinished = new ArrayList<>();
+        private List<Entry> unfinished = new ArrayList<>();
 
         private boolean watching;
         private boolean found;
@@ -165,7 +155,7 @@ public final class LongPoll {
         private boolean closed;
 
         /** Source whose events are being visited, and the numbers of those taken and left out. */
-        private @Nullable WatchedSource current;
+        private @Nullable Entry current;
 
         private long taken;
         private int leftOut;
@@ -224,7 +214,7 @@ public final class LongPoll {
         }
 
         /** Reads a source; returns false if others should get their turn before it is read on. */
-        private boolean read(WatchedSource watched) throws IOException {
+        private boolean read(Entry watched) throws IOException {
             current = watched;
             taken = 0;
             leftOut = 0;
@@ -242,7 +232,7 @@ public final class LongPoll {
         }
 
         private boolean onEvent(EventView event) {
-            WatchedSource watched = Objects.requireNonNull(current);
+            Entry watched = Objects.requireNonNull(current);
             if (!filter.matches(event)) {
                 return leaveOut(watched, event, 1);
             }
@@ -259,7 +249,7 @@ public final class LongPoll {
             return taken < count;
         }
 
-        private boolean leaveOut(WatchedSource watched, EventView event, int cost) {
+        private boolean leaveOut(Entry watched, EventView event, int cost) {
             watched.source.advancePast(event);
             leftOut += cost;
             return leftOut < SLICE_EVENTS;
@@ -290,7 +280,7 @@ public final class LongPoll {
             }
             if (!watching) {
                 watch();
-                begin(watchedSources);
+                begin(sources.all());
                 return true;
             }
             begin(takeArrived());
@@ -298,7 +288,7 @@ public final class LongPoll {
             return !round.isEmpty();
         }
 
-        private void begin(List<WatchedSource> next) {
+        private void begin(List<Entry> next) {
             round = next;
             looked = 0;
             unfinished = new ArrayList<>();
@@ -306,7 +296,7 @@ public final class LongPoll {
 
         /** Looks for earlier failures: watchers hear only of those after {@link #watch}. */
         private @Nullable Failure anyOutOfService() {
-            for (WatchedSource watched : watchedSources) {
+            for (Entry watched : sources.all()) {
                 Failure reason = owner.outOfService(watched.source.partitionId());
                 if (reason != null) {
                     return reason;
@@ -315,12 +305,12 @@ public final class LongPoll {
             return null;
         }
 
-        private List<WatchedSource> takeArrived() {
-            List<WatchedSource> some = new ArrayList<>();
-            WatchedSource watched = arrived.poll();
+        private List<Entry> takeArrived() {
+            List<Entry> some = new ArrayList<>();
+            Entry watched = sources.poll();
             while (watched != null) {
                 some.add(watched);
-                watched = arrived.poll();
+                watched = sources.poll();
             }
             some.sort(Comparator.comparingInt(f -> f.index));
             return some;
@@ -329,13 +319,13 @@ public final class LongPoll {
         private void watch() {
             watching = true;
             owner.onWaiting(LongPoll.this, true);
-            watchedSources.forEach(watched -> watched.source.watch(owner.tails(), watched));
+            sources.watch();
         }
 
         /** Ends with the events so far. */
         private void finish() throws IOException {
             if (tellsNext) {
-                for (WatchedSource watched : watchedSources) {
+                for (Entry watched : sources.all()) {
                     watched.source.begin(reader); // so that those not read have a position, too
                 }
             }
@@ -346,7 +336,7 @@ public final class LongPoll {
             if (ended.compareAndSet(false, true)) {
                 told = true;
                 if (reason == null) {
-                    listener.onEnd(index -> watchedSources.get(index).source.position());
+                    listener.onEnd(index -> sources.all().get(index).source.position());
                 } else {
                     listener.onFailure(reason);
                 }
@@ -359,7 +349,7 @@ public final class LongPoll {
                 listener.onCancelled();
             }
             if (watching) {
-                watchedSources.forEach(watched -> watched.source.unwatch(owner.tails(), watched));
+                sources.unwatch();
                 owner.onWaiting(LongPoll.this, false);
             }
             owner.onEnded(LongPoll.this);

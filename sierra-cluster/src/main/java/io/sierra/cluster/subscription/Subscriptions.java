@@ -249,7 +249,6 @@ public final class Subscriptions implements AutoCloseable {
             boolean tellsNext,
             PollListener listener) {
         List<? extends Source> read = sourcesOf(command);
-        int[] partitionIds = read.stream().mapToInt(Source::partitionId).distinct().toArray();
         LongPoll poll =
                 new LongPoll(
                         read,
@@ -260,7 +259,7 @@ public final class Subscriptions implements AutoCloseable {
                         tellsNext,
                         listener,
                         owner,
-                        task -> threadsFor(partitionIds).execute(task));
+                        this::threadsFor);
         sources.addAndGet(poll.sourceCount());
         return poll;
     }

@@ -4,6 +4,9 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +29,7 @@ final class WatchedSources {
     }
 
     private final List<Entry> entries = new ArrayList<>();
-    private final ArrivalQueue<Entry> queue = new ArrivalQueue<>();
+    private final Queue<Entry> queue = new ConcurrentLinkedQueue<>();
     private final int[] partitionIds;
     private final Tails tails;
     private final Listener listener;
@@ -68,7 +71,11 @@ final class WatchedSources {
 
     /** Queues a source, without telling the listener; false if it is in the queue. */
     boolean queue(Entry entry) {
-        return queue.add(entry);
+        boolean isFirst = !entry.isQueued.get() && entry.isQueued.compareAndSet(false, true);
+        if (isFirst) {
+            queue.add(entry);
+        }
+        return isFirst;
     }
 
     /**
@@ -76,7 +83,11 @@ final class WatchedSources {
      * during the read that follows.
      */
     @Nullable Entry poll() {
-        return queue.poll();
+        Entry entry = queue.poll();
+        if (entry != null) {
+            entry.isQueued.set(false);
+        }
+        return entry;
     }
 
     boolean hasQueued() {
@@ -84,9 +95,10 @@ final class WatchedSources {
     }
 
     /** A source, and its place in the command. */
-    final class Entry extends ArrivalQueue.Entry implements Watcher {
+    final class Entry implements Watcher {
         final int index;
         final Source source;
+        private final AtomicBoolean isQueued = new AtomicBoolean();
 
         private Entry(int index, Source source) {
             this.index = index;
