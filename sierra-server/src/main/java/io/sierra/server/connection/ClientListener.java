@@ -139,10 +139,10 @@ public final class ClientListener implements AutoCloseable {
     public FrontEndStatus status() {
         return new FrontEndStatus(
                 frontEnd.metrics(),
-                frontEnd.options().maxConnections(),
+                frontEnd.options().limits().maxConnections(),
                 frontEnd.readers().queued(),
                 frontEnd.memory().heldBytes(),
-                frontEnd.options().memoryBytes(),
+                frontEnd.options().limits().memoryBytes(),
                 tls == null ? null : tls.context());
     }
 
@@ -219,7 +219,8 @@ public final class ClientListener implements AutoCloseable {
                         .childOption(
                                 ChannelOption.WRITE_BUFFER_WATER_MARK,
                                 new WriteBufferWaterMark(
-                                        options.outputLowBytes(), options.outputHighBytes()))
+                                        options.limits().outputLowBytes(),
+                                        options.limits().outputHighBytes()))
                         .childOption(
                                 ChannelOption.RECVBUF_ALLOCATOR,
                                 new AdaptiveRecvByteBufAllocator(

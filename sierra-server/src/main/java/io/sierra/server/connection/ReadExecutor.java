@@ -37,7 +37,7 @@ final class ReadExecutor {
     ReadExecutor(
             Node node,
             EventReader reader,
-            FrontEndOptions options,
+            FrontEndOptions.Reading options,
             ByteBufAllocator allocator,
             MemoryBudget memory) {
         this.node = node;

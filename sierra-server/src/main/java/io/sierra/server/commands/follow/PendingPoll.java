@@ -73,7 +73,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
                             command,
                             tellsNext,
                             version(),
-                            frontEnd.options().pageBytes(),
+                            frontEnd.options().reading().pageBytes(),
                             memory.longReplyBytes(),
                             connection().allocator());
             page = current;
