@@ -671,4 +671,23 @@ final class VerifyTest {
             file.sync();
         }
     }
+
+    @Test
+    void scrubOfOneSegment_whoseHeaderIsDamaged_findsNoEventLost() throws IOException {
+        try (StoreOnDisk store = new StoreOnDisk(2)) {
+            for (int i = 0; store.bucket().status().segments() < 4; i++) {
+                store.append(i % 2, "x".repeat(20_000));
+                store.awaitIndexes();
+            }
+            store.shutDown();
+            store.flip(2, 20);
+            Heard heard = new Heard();
+
+            new StoreCheck(StoreFiles.open(store.disk()), heard).scrub(0, 2);
+
+            assertThat(heard.findings)
+                    .singleElement()
+                    .satisfies(finding -> assertThat(finding.losses()).isEmpty());
+        }
+    }
 }

@@ -68,6 +68,9 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     /** Exclusive end of the last valid log entry in the last segment. */
     private long entriesEnd;
 
+    /** False after damage: a later start would pass it at the bookmark. */
+    private boolean mayCutIndex = true;
+
     /** First damage that may have been anything. */
     private @Nullable String firstDoubt;
 
@@ -288,11 +291,14 @@ final class LastSegmentRecovery implements LogWalk.Listener {
 
     /** Keeps no more events in memory than a bucket that is running. */
     private void cutLongIndex(long offset) {
-        if (index.eventCount() > (long) BucketWriter.MAX_INDEXES * files.lengths().maxEvents()
-                && lastCorruption < 0
-                && logs.keySet().stream().allMatch(walk::isWhole)) {
-            logs.values().forEach(PartitionLog::publish);
-            index = indexes.cut(index, () -> PartitionLog.bookmark(offset, logs.values()));
+        if (mayCutIndex
+                && index.eventCount()
+                        > (long) BucketWriter.MAX_INDEXES * files.lengths().maxEvents()) {
+            mayCutIndex = lastCorruption < 0 && logs.keySet().stream().allMatch(walk::isWhole);
+            if (mayCutIndex) {
+                logs.values().forEach(PartitionLog::publish);
+                index = indexes.cut(index, () -> PartitionLog.bookmark(offset, logs.values()));
+            }
         }
     }
 

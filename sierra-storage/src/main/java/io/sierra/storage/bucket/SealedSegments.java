@@ -253,6 +253,11 @@ final class SealedSegments implements SegmentEvents {
             Bookmark to = part.to();
             SegmentEnd end = to == null ? files.endOf(segment) : SegmentEnd.at(to);
             long dataEnd = end == null ? FrameWalk.UNKNOWN_END : end.dataEnd();
+            if (end != null && !end.hasDataEnd()) {
+                LOG.error(
+                        "damaged: the header of {}",
+                        files.device().describe(segment.next().dataFile()));
+            }
             try (FrameWalk frames = FrameWalk.upTo(files.search(segment), dataEnd)) {
                 if (from != null) {
                     walk.beginAt(from, frames);

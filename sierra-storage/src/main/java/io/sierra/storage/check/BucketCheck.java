@@ -208,8 +208,9 @@ final class BucketCheck implements LogWalk.Listener {
         }
         try (FrameSearch search = files.lookInto(segment.id())) {
             if (search.checkpoint() != null) {
+                long counted = frames;
                 walk.follow(search.frame());
-                frames--; // counted with its segment only
+                frames = counted;
             }
         }
     }
@@ -254,7 +255,7 @@ final class BucketCheck implements LogWalk.Listener {
         if (isOfBucket(checkpoint, id)
                 && position.damaged()
                 && outOfService.add(id)
-                && frames > 0
+                && segments > 0
                 && walk.isWhole(id)) {
             logs.onProblem(
                     checkpoint,

@@ -35,7 +35,9 @@ public record DamagedPart(long start, long end, String problem, int partitionId)
      * @param dataEnd exclusive end of the segment's frames
      * @throws IOException if it cannot: the disk may read it yet, or it is the checkpoint, by which
      *     backups tell the new file from the old one
+     * @deprecated a {@link FrameWalk} tells the damage that it meets
      */
+    @Deprecated
     public static DamagedPart at(FrameSearch search, long start, Verdict verdict, long dataEnd)
             throws IOException {
         FrameWalk frames = FrameWalk.upTo(search, dataEnd).from(start);

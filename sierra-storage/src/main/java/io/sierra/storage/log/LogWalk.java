@@ -86,8 +86,7 @@ public final class LogWalk {
     private final Map<Integer, Log> logs = new HashMap<>();
     private final List<DamagedRange> damages = new ArrayList<>();
 
-    /** Whether anything was met: only a walk that has met nothing believes a checkpoint. */
-    private boolean hasBegun;
+    private boolean hasMetFrame;
 
     /** A walk over the logs of these partitions; it passes over the entries of others. */
     public LogWalk(Collection<Integer> partitionIds, Listener listener) {
@@ -95,12 +94,12 @@ public final class LogWalk {
         partitionIds.forEach(this::add);
     }
 
-    /** Adds a partition whose empty log somebody else goes on with after the walk. */
+    /** Adds a partition, and reads its entries into the caller's empty log. */
     public void followInto(LogFollower<UnconfirmedEntry> entries) {
         logs.put(entries.partitionId(), new Log(entries));
     }
 
-    /** Adds the partitions that a frame names, for a file whose bucket is not known. */
+    /** Adds the partitions that a frame names, for callers who do not know them beforehand. */
     public void followAllIn(FrameReader frame) {
         if (frame.kind() == FrameKind.CHECKPOINT) {
             frame.checkpoint().forEach(position -> add(position.partitionId()));
@@ -152,7 +151,7 @@ public final class LogWalk {
             case REPLICAS -> frame.replicas().forEach(this::onReplica);
             case DURABLE_END, FILLER -> {}
         }
-        hasBegun = true;
+        hasMetFrame = true;
     }
 
     /** Takes the next damage, also such that no frame shows: a bad header, a missing file. */
@@ -162,7 +161,6 @@ public final class LogWalk {
         if (entry != null) {
             noteLoss(entry.partitionId(), damage.problem());
         }
-        hasBegun = true;
         listener.onDamage(damage);
     }
 
@@ -175,7 +173,11 @@ public final class LogWalk {
     }
 
     private void onCheckpoint(FrameReader frame) {
-        if (!hasBegun && frame.segment().segmentNumber() > 0) {
+        int segment = frame.segment().segmentNumber();
+        boolean isFirstSegment =
+                !hasMetFrame
+                        && (damages.isEmpty() || damages.getFirst().segmentNumber() == segment);
+        if (isFirstSegment && segment > 0) { // nothing else tells where the logs stand
             frame.checkpoint().forEach(this::adopt);
             return;
         }

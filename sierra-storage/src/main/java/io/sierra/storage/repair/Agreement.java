@@ -7,10 +7,19 @@ import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
 
-/** Comparison of the entries in a file with those of a copy, by partition and log index. */
+/**
+ * Comparison of the frames in a file with those of a copy. An entry is the same in both if it has
+ * the same partition, log index, chain and digest; erasing changes none of these.
+ */
 final class Agreement {
-    /** Whether the copy has each good frame of the file that it is long enough for, and no more. */
-    boolean isWhole = true;
+    /** Whether the two have the same entries wherever both have a good one. */
+    boolean isSameLog = true;
+
+    /** Whether the file's frames end without damage, and the copy goes on. */
+    boolean endsEarly;
+
+    /** Whether the file has a lost frame or a filler where the copy has something else. */
+    boolean hasHole;
 
     /** End of the last entry that both have, before any difference. */
     long matchedEnd = SegmentHeader.LENGTH_BYTES;
@@ -18,56 +27,63 @@ final class Agreement {
     /**
      * Compares the two, and closes them.
      *
-     * @param isOlder whether the file has lost frames where the copy has the entries
+     * @param isOlder whether the copy is from before a loss that the file has accepted
      */
     Agreement(FrameWalk file, FrameWalk copy, long copyEnd, boolean isOlder) throws IOException {
         try (file;
                 copy) {
             FrameReader ours = file.frame();
             FrameReader theirs = copy.frame();
-            boolean isInDamage = false;
-            while (isWhole && file.fileOffset() < copyEnd) {
+            DamagedRange damage = null;
+            while (isSameLog && file.fileOffset() < copyEnd) {
                 long start = file.fileOffset();
                 if (!file.next()) {
-                    isWhole = isInDamage; // else the log ends here, and the copy goes on
+                    endsEarly = damage == null;
                     break;
                 }
-                DamagedRange damage = file.damage();
-                isInDamage = damage != null;
-                DamagedRange.Header entry = damage == null ? null : damage.entry();
+                damage = file.damage();
                 boolean isThere =
-                        (damage == null || entry != null) && copy.from(start).nextIfValid();
-                if (entry != null
-                        && isThere
-                        && entry.partitionId() == theirs.partitionId()
-                        && entry.lastLogIndex() == theirs.lastLogIndex()) {
-                    matchedEnd = copy.fileOffset();
-                } else if (damage == null && !mayDiffer(ours.kind(), isOlder)) {
-                    // A filler may stand for an entry that was no part of its log.
-                    isWhole =
-                            isThere
-                                    && (theirs.kind() == FrameKind.FILLER
-                                            ? theirs.lengthBytes() == ours.lengthBytes()
-                                            : isSame(ours, theirs));
+                        (damage == null || damage.entry() != null)
+                                && copy.from(start).nextIfValid();
+                if (damage != null) {
                     matchedEnd =
-                            isWhole && ours.kind().isLogEntry() ? file.fileOffset() : matchedEnd;
+                            isThere && isSameTransaction(ours, theirs)
+                                    ? file.fileOffset()
+                                    : matchedEnd;
+                } else if (isThere && isSame(ours, theirs)) {
+                    matchedEnd = ours.kind().hasEvents() ? file.fileOffset() : matchedEnd;
+                } else if (ours.kind() == FrameKind.FILLER
+                        || (ours.kind() == FrameKind.LOST && isOlder)) {
+                    hasHole = true;
+                } else if (ours.kind() != FrameKind.CHECKPOINT) {
+                    // A filler may stand for an entry that was no part of its log.
+                    isSameLog =
+                            isThere
+                                    && theirs.kind() == FrameKind.FILLER
+                                    && theirs.lengthBytes() == ours.lengthBytes();
                 }
             }
         }
     }
 
-    private static boolean mayDiffer(FrameKind kind, boolean isOlder) {
-        return kind == FrameKind.CHECKPOINT
-                || kind == FrameKind.FILLER
-                || (kind == FrameKind.LOST && isOlder);
+    private static boolean isSame(FrameReader one, FrameReader other) {
+        return hasSamePlace(one, other) && one.digest() == other.digest();
     }
 
-    /** Erasing changes none of these. */
-    private static boolean isSame(FrameReader one, FrameReader other) {
+    /** The same by the headers alone, for a frame whose body is damaged. */
+    private static boolean isSameTransaction(FrameReader one, FrameReader other) {
+        return one.kind().hasEvents()
+                && hasSamePlace(one, other)
+                && one.transactionIdMostSignificantBits()
+                        == other.transactionIdMostSignificantBits()
+                && one.transactionIdLeastSignificantBits()
+                        == other.transactionIdLeastSignificantBits();
+    }
+
+    private static boolean hasSamePlace(FrameReader one, FrameReader other) {
         return one.lengthBytes() == other.lengthBytes()
                 && one.partitionId() == other.partitionId()
                 && one.logIndex() == other.logIndex()
-                && one.chain() == other.chain()
-                && one.digest() == other.digest();
+                && one.chain() == other.chain();
     }
 }

@@ -8,6 +8,7 @@ import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
@@ -53,7 +54,7 @@ final class CopyContents implements LogWalk.Listener {
         final List<Loss> lost = new ArrayList<>();
 
         /** Bytes of entries that the store has given up since. */
-        final List<ByteRange> givenUp = new ArrayList<>();
+        final List<ByteRange> dropped = new ArrayList<>();
 
         /** Place of each partition's last item in {@link #events}. */
         private final Map<Integer, Integer> lastEvents = new HashMap<>();
@@ -77,12 +78,22 @@ final class CopyContents implements LogWalk.Listener {
             }
         }
 
-        private void giveUp(long start, long end) {
-            boolean goesOn = !givenUp.isEmpty() && givenUp.getLast().end() == start;
-            givenUp.add(
+        private boolean isDroppedUpTo(long fileOffset) {
+            return !dropped.isEmpty() && dropped.getLast().end() == fileOffset;
+        }
+
+        private void drop(long start, long end) {
+            dropped.add(
                     new ByteRange(
-                            goesOn ? givenUp.removeLast().start() : Math.max(start, range.start()),
+                            isDroppedUpTo(start)
+                                    ? dropped.removeLast().start()
+                                    : Math.max(start, range.start()),
                             Math.min(end, range.end())));
+        }
+
+        private boolean hasRoomForFillers() {
+            return dropped.stream()
+                    .allMatch(part -> part.end() - part.start() >= FrameEncoder.lengthOfEmpty());
         }
     }
 
@@ -144,22 +155,27 @@ final class CopyContents implements LogWalk.Listener {
             if (range.start() == end || range.end() == end) {
                 bounds.add(end);
             }
-            if (!endsWithEntry || range.start() == end || range.end() <= start) {
+            if (range.start() == end || range.end() <= start) {
                 continue;
             }
-            Loss sequences =
-                    new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
-            if (frame.kind() == FrameKind.LOST) {
-                part.lost.add(sequences);
-            } else if (givenUp.contains(frame)) {
-                part.giveUp(start, end);
+            boolean isLost = frame.kind() == FrameKind.LOST;
+            if (endsWithEntry
+                    ? !isLost && givenUp.contains(frame)
+                    : frame.kind() == FrameKind.DURABLE_END && part.isDroppedUpTo(start)) {
+                part.drop(start, end);
                 bounds.add(
                         Math.max(
                                 start,
                                 range.start())); // the frames in its place have other lengths
                 bounds.add(Math.min(end, range.end()));
-            } else {
-                part.add(sequences);
+            } else if (endsWithEntry) {
+                Loss sequences =
+                        new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
+                if (isLost) {
+                    part.lost.add(sequences);
+                } else {
+                    part.add(sequences);
+                }
             }
         }
     }
@@ -172,6 +188,7 @@ final class CopyContents implements LogWalk.Listener {
     /** Those wanted parts at whose start and end frames begin. */
     List<Wanted> parts() {
         return wanted.values().stream()
+                .filter(Wanted::hasRoomForFillers)
                 .filter(part ->
                         bounds.contains(part.range.start())
                                 && (!part.range.hasEnd() || bounds.contains(part.range.end())))

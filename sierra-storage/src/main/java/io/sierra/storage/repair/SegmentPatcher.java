@@ -95,12 +95,12 @@ final class SegmentPatcher {
     /**
      * Bytes of a copy, and the copy's header.
      *
-     * @param givenUp parts of them whose entries the store has given up since
+     * @param dropped parts of them whose entries the store has given up since
      */
     private record Found(
             SegmentCopy copy,
             Patch patch,
-            List<ByteRange> givenUp,
+            List<ByteRange> dropped,
             SegmentHeader header,
             boolean isEndKnown) {
         boolean isOfAcceptedLoss() {
@@ -143,7 +143,7 @@ final class SegmentPatcher {
         List<Patch> patches = new ArrayList<>(taken.values().stream().map(Found::patch).toList());
         header(segment, taken).ifPresent(patches::add);
         for (Found found : taken.values()) {
-            for (ByteRange range : found.givenUp()) {
+            for (ByteRange range : found.dropped()) {
                 HoleFrames fillers = new HoleFrames(segment.id(), range.start());
                 fillers.fill(range.end());
                 patches.add(fillers.patch(/* zerosEnd= */ 0, Patch.Source.Nowhere.MARK));
@@ -194,7 +194,7 @@ final class SegmentPatcher {
                                     target.walk(copy, segment.id()),
                                     copy.lengthBytes(),
                                     /* isOlder= */ false)
-                            .isWhole) {
+                            .isSameLog) {
                 problems.accept(
                         "%s and %s tell different logs behind offset %d, and nothing tells which one is this store's: none is used"
                                 .formatted(
@@ -243,6 +243,16 @@ final class SegmentPatcher {
                 if (damage != null) {
                     ranges.add(ByteRange.of(damage, segment));
                 }
+            }
+            if (hasUnknownEnd(segment)) {
+                boolean isDamaged =
+                        !ranges.isEmpty()
+                                && ranges.getLast().end() >= frames.fileOffset()
+                                && ranges.getLast().start() > 0;
+                ranges.add(
+                        new ByteRange(
+                                isDamaged ? ranges.removeLast().start() : frames.fileOffset(),
+                                ByteRange.UNKNOWN_END));
             }
         }
         return ranges;
@@ -295,33 +305,17 @@ final class SegmentPatcher {
                     copy,
                     "does not begin where the segment before it ends");
             SegmentHeader header = Objects.requireNonNull(contents.header);
-            long usableEnd = copy.lengthBytes();
-            if (segment.hasFrames()) {
-                SegmentHeader own = headerOf(segment);
-                boolean isOlder =
-                        own != null && own.lossAcceptedNanos() > header.lossAcceptedNanos();
-                Agreement agreement =
-                        new Agreement(
-                                view.walk(segment, _ -> {}),
-                                target.walk(copy, id),
-                                copy.lengthBytes(),
-                                isOlder);
-                require(
-                        isOlder ? givenUp.isComplete() : agreement.isWhole,
-                        copy,
-                        "has another log and is not used");
-                // After a loss at the end of the log, other entries may have got the place of the
-                // lost ones.
-                usableEnd =
-                        isOlder && !(isComplete && agreement.isWhole)
-                                ? agreement.matchedEnd
-                                : usableEnd;
-            }
+            long usableEnd =
+                    segment.hasFrames() ? usableEnd(copy, header, segment) : copy.lengthBytes();
             List<Found> found = new ArrayList<>();
             for (CopyContents.Wanted part : contents.parts()) {
                 ByteRange range = part.range;
                 long end = range.hasEnd() ? range.end() : copy.lengthBytes();
-                if (range.start() < end && end <= usableEnd) {
+                if (usableEnd < end && end <= copy.lengthBytes()) {
+                    problems.accept(
+                            "%s is from before an accepted loss, and nothing proves that it has this store's events at offset %d"
+                                    .formatted(target.describe(copy), range.start()));
+                } else if (range.start() < end && end <= usableEnd) {
                     part.events.sort(Comparator.comparingInt(Loss::partitionId));
                     Patch patch =
                             new Patch(
@@ -335,7 +329,7 @@ final class SegmentPatcher {
                             new Found(
                                     copy,
                                     patch,
-                                    part.givenUp,
+                                    part.dropped,
                                     header,
                                     range.hasEnd() || isEndKnown(segment, range, end, contents)));
                 }
@@ -345,6 +339,38 @@ final class SegmentPatcher {
             problems.accept(String.valueOf(e.getMessage()));
             return List.of();
         }
+    }
+
+    /** Offset up to which a copy is known to have the segment's log; fails if it has another. */
+    private long usableEnd(SegmentCopy copy, SegmentHeader header, SegmentFile segment)
+            throws IOException {
+        SegmentHeader own = headerOf(segment);
+        boolean isOlder = own != null && own.lossAcceptedNanos() > header.lossAcceptedNanos();
+        Agreement agreement =
+                new Agreement(
+                        view.walk(segment, _ -> {}),
+                        backups.orElseThrow().walk(copy, segment.id()),
+                        copy.lengthBytes(),
+                        isOlder);
+        boolean agrees = agreement.isSameLog && (!agreement.endsEarly || hasUnknownEnd(segment));
+        if (!isOlder || (agrees && !agreement.hasHole)) {
+            require(agrees, copy, "has another log and is not used");
+            return copy.lengthBytes();
+        }
+        require(
+                givenUpIn(segment.id().bucketId()).isComplete(),
+                copy,
+                "is from before an accepted loss whose record is damaged, and is not used");
+        // After a loss at the end of the log, other entries may have got the place of the lost
+        // ones.
+        return agrees && copy.lengthBytes() == segment.dataEnd()
+                ? copy.lengthBytes()
+                : agreement.matchedEnd;
+    }
+
+    /** Whether a segment is sealed, and no header tells where: a copy may have more of it. */
+    private static boolean hasUnknownEnd(SegmentFile segment) {
+        return segment.hasSuccessor() && segment.dataEnd() == SegmentFile.UNKNOWN_END;
     }
 
     private void require(boolean isRight, SegmentCopy copy, String otherwise) throws IOException {

@@ -119,11 +119,10 @@ public final class FrameWalk implements AutoCloseable {
     }
 
     private boolean onProblemInSealed(Verdict verdict) throws IOException {
-        long after = search.after(verdict);
-        if (dataEnd == UNKNOWN_END && search.isZeroFrom(offset)) {
+        if (verdict == Verdict.NO_FRAME && dataEnd == UNKNOWN_END && search.isZeroFrom(offset)) {
             return end();
         }
-        long next = verdict == Verdict.DAMAGED_BODY ? after : search.nextValid(after);
+        long next = search.damageEnd(verdict);
         long last = dataEnd == UNKNOWN_END ? FrameLayout.align(search.lengthBytes()) : dataEnd;
         return passDamage(next < 0 ? last : Math.min(next, last));
     }
