@@ -12,12 +12,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -33,10 +33,10 @@ final class ErasedStreams {
     private final SplittableRandom random;
 
     /** Last version of each stream that is certainly erased. */
-    private final Map<String, Long> erased = new HashMap<>();
+    private final Map<String, Long> erased = new ConcurrentHashMap<>();
 
-    /** Streams with an erasure of unknown outcome. */
-    private final Set<String> unanswered = new HashSet<>();
+    /** Streams with an erasure of unknown outcome. They leave after {@link #erased} has it. */
+    private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
 
     ErasedStreams(Ledger ledger, SplittableRandom random) {
         this.ledger = ledger;
@@ -64,12 +64,12 @@ final class ErasedStreams {
     }
 
     /** Notes an erasure before it is sent; false if an earlier one has no outcome. */
-    synchronized boolean onSent(String stream) {
+    boolean onSent(String stream) {
         return unanswered.add(stream);
     }
 
     /** Notes the answer to an erasure from the stream's beginning. */
-    synchronized void onAnswer(String stream, Dictionary answer) throws IOException {
+    void onAnswer(String stream, Dictionary answer) throws IOException {
         if (answer.number("events") > 0) {
             erased.merge(stream, answer.number("last_version"), Math::max);
         }
@@ -77,14 +77,15 @@ final class ErasedStreams {
     }
 
     /** Notes a refusal, by which nothing is erased. */
-    synchronized void onRefusal(String stream) {
+    void onRefusal(String stream) {
         unanswered.remove(stream);
     }
 
     /** Whether a stored event may be shown like this. */
-    synchronized boolean allows(StoredEvent event, boolean isErased) {
+    boolean allows(StoredEvent event, boolean isErased) {
+        boolean isOpen = unanswered.contains(event.stream()); // first, or an answer is missed
         boolean isCertain = event.streamVersion() <= erased.getOrDefault(event.stream(), -1L);
-        return isErased == isCertain || (isErased && unanswered.contains(event.stream()));
+        return isErased == isCertain || (isErased && isOpen);
     }
 
     /** Waits until this server says that all erasures are carried out, on all nodes. */
@@ -112,7 +113,7 @@ final class ErasedStreams {
     }
 
     /** Searches all files for payloads that are erased. */
-    synchronized void requireGone(Path data) throws IOException {
+    void requireGone(Path data) throws IOException {
         Map<Long, Long> payloads = new HashMap<>();
         for (Attempt attempt : ledger.with(Outcome.STORED)) {
             for (int i = 0; i < attempt.events().size(); i++) {
@@ -145,7 +146,7 @@ final class ErasedStreams {
         return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    synchronized int count() {
+    int count() {
         return erased.size();
     }
 }

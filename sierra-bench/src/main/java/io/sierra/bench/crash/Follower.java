@@ -6,11 +6,14 @@ import io.sierra.client.resp.RespValue.Push;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +36,14 @@ final class Follower implements AutoCloseable {
     /** Partition keys of the streams to follow; empty to follow all partitions. */
     private final Map<String, UUID> streams;
 
-    /** Ids of received events, by partition id or stream, in order. */
-    private final Map<String, List<UUID>> seen = new LinkedHashMap<>();
+    /** Number of received events by partition id or stream; belongs to the receiving thread. */
+    private final Map<String, Long> positions = new LinkedHashMap<>();
+
+    /** Events on their way from that thread to {@link #check}. */
+    private final Queue<Received> received = new ConcurrentLinkedQueue<>();
+
+    /** Ids of received events, by the same names, in order; belongs to the thread that checks. */
+    private final Map<String, List<UUID>> seen = new HashMap<>();
 
     /** Silence of a server after which the next one is used. */
     private final int timeoutMillis;
@@ -43,6 +52,8 @@ final class Follower implements AutoCloseable {
     private volatile boolean closed;
     private volatile @Nullable Connection current;
     private volatile @Nullable RuntimeException failure;
+
+    private record Received(String name, UUID id) {}
 
     private Follower(Map<String, UUID> streams, int timeoutMillis) {
         this.streams = streams;
@@ -131,7 +142,7 @@ final class Follower implements AutoCloseable {
         List<Object> words = new ArrayList<>();
         if (streams.isEmpty()) {
             words.addAll(List.of("EPSUB", "*", "FROM"));
-            if (seen.isEmpty()) {
+            if (positions.isEmpty()) {
                 words.add("0");
             } else {
                 words.add("MAP");
@@ -142,29 +153,30 @@ final class Follower implements AutoCloseable {
             words.add("ESUB");
             streams.forEach((stream, key) -> words.addAll(List.of(stream, "PARTITION_KEY", key)));
             words.addAll(List.of("FROM", "MAP"));
-            streams.keySet().forEach(stream -> seen.putIfAbsent(stream, new ArrayList<>()));
+            streams.keySet().forEach(stream -> positions.putIfAbsent(stream, 0L));
             addPositions(words);
         }
         words.addAll(List.of("WINDOW", WINDOW, "WITH", "HEARTBEAT", HEARTBEAT_MILLIS));
         return words;
     }
 
-    private synchronized void addPositions(List<Object> words) {
-        seen.forEach((name, ids) -> words.add(name + "=" + ids.size()));
+    private void addPositions(List<Object> words) {
+        positions.forEach((name, position) -> words.add(name + "=" + position));
     }
 
-    private synchronized void accept(StoredEvent event) {
+    private void accept(StoredEvent event) {
         boolean ofPartition = streams.isEmpty();
         String name = ofPartition ? Integer.toString(event.partitionId()) : event.stream();
-        List<UUID> ids = seen.computeIfAbsent(name, _ -> new ArrayList<>());
+        long count = positions.getOrDefault(name, 0L);
         long position = ofPartition ? event.partitionSequence() : event.streamVersion();
         Violation.unless(
-                position == ids.size(),
+                position == count,
                 "a subscriber that has seen %d events of %s got %s",
-                ids.size(),
+                count,
                 name,
                 event);
-        ids.add(event.id());
+        positions.put(name, count + 1);
+        received.add(new Received(name, event.id()));
     }
 
     /** Waits until all events of these partitions were received, and compares them. */
@@ -211,8 +223,11 @@ final class Follower implements AutoCloseable {
                 .allMatch(e -> seenOf(e.getKey()).size() >= e.getValue().size());
     }
 
-    private synchronized List<UUID> seenOf(String name) {
-        return List.copyOf(seen.getOrDefault(name, List.of()));
+    private List<UUID> seenOf(String name) {
+        for (Received event = received.poll(); event != null; event = received.poll()) {
+            seen.computeIfAbsent(event.name, _ -> new ArrayList<>()).add(event.id);
+        }
+        return seen.getOrDefault(name, List.of());
     }
 
     @Override

@@ -1,45 +1,46 @@
 package io.sierra.bench.crash;
 
 import io.sierra.bench.crash.Attempt.Outcome;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/** All attempts on one store, and their outcomes. Any thread. */
+/** All attempts on one store, and their outcomes. Attempts are only ever added. Any thread. */
 final class Ledger {
-    private final List<Attempt> attempts = new ArrayList<>();
-    private final Map<UUID, Attempt> byEvent = new HashMap<>();
-    private final Map<String, UUID> keyOfStream = new HashMap<>();
+    private final Queue<Attempt> attempts = new ConcurrentLinkedQueue<>();
+    private final Map<UUID, Attempt> byEvent = new ConcurrentHashMap<>();
+    private final Map<String, UUID> keyOfStream = new ConcurrentHashMap<>();
 
     /** Notes an attempt before it is sent. */
-    synchronized void add(Attempt attempt) {
-        attempts.add(attempt);
+    void add(Attempt attempt) {
         for (Attempt.Sent event : attempt.events()) {
             byEvent.put(event.id(), attempt);
             keyOfStream.put(event.stream(), attempt.partitionKey());
         }
+        attempts.add(attempt); // last: the events of a listed attempt are known
     }
 
     /** The attempt that sent an event, or null if there is none. */
-    synchronized @Nullable Attempt of(UUID eventId) {
+    @Nullable Attempt of(UUID eventId) {
         return byEvent.get(eventId);
     }
 
     /** All attempts, in order of creation. */
-    synchronized List<Attempt> attempts() {
+    List<Attempt> attempts() {
         return List.copyOf(attempts);
     }
 
     /** Partition keys by stream. */
-    synchronized Map<String, UUID> streams() {
+    Map<String, UUID> streams() {
         return Map.copyOf(keyOfStream);
     }
 
-    synchronized Collection<Attempt> with(Outcome outcome) {
+    Collection<Attempt> with(Outcome outcome) {
         return attempts.stream().filter(attempt -> attempt.outcome() == outcome).toList();
     }
 

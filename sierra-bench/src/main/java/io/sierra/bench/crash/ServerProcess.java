@@ -9,10 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,7 +32,7 @@ final class ServerProcess implements AutoCloseable {
 
     private final Process process;
     private final Thread reading;
-    private final List<String> log = Collections.synchronizedList(new ArrayList<>());
+    private final Queue<String> log = new ConcurrentLinkedQueue<>();
     private volatile @Nullable InetSocketAddress address;
 
     /**
@@ -160,9 +161,7 @@ final class ServerProcess implements AutoCloseable {
     }
 
     List<String> log() {
-        synchronized (log) {
-            return List.copyOf(log);
-        }
+        return List.copyOf(log);
     }
 
     /** The first printed line that contains this text, or null. */

@@ -3,6 +3,8 @@ package io.sierra.bench.crash;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +19,7 @@ final class VersionHistory {
     static final long EVER = Long.MIN_VALUE;
 
     private final String name;
-    private final List<Point> points = new ArrayList<>();
+    private final Queue<Point> noted = new ConcurrentLinkedQueue<>();
 
     /**
      * An event at one moment between two times.
@@ -38,22 +40,23 @@ final class VersionHistory {
     }
 
     /** Notes an append: first sent at {@code begin}, acknowledged with this version by the end. */
-    synchronized void written(long version, long begin, long end, String by) {
-        points.add(new Point(version, true, begin, end, by));
+    void written(long version, long begin, long end, String by) {
+        noted.add(new Point(version, true, begin, end, by));
     }
 
     /** Notes a reply, between these times, that this is the last version; -1 for none. */
-    synchronized void wasLast(long version, long begin, long end, String by) {
-        points.add(new Point(version, false, begin, end, by));
+    void wasLast(long version, long begin, long end, String by) {
+        noted.add(new Point(version, false, begin, end, by));
     }
 
     /** Notes that a reader had received this version by {@code end}. */
-    synchronized void wasSeen(long version, long end, String by) {
-        points.add(new Point(version, false, EVER, end, by));
+    void wasSeen(long version, long end, String by) {
+        noted.add(new Point(version, false, EVER, end, by));
     }
 
     /** Adds all contradictions to the problems: replies that no order in real time explains. */
-    synchronized void check(List<String> problems) {
+    void check(List<String> problems) {
+        List<Point> points = new ArrayList<>(noted);
         points.sort(Comparator.comparingLong(Point::version).thenComparing(p -> !p.isWrite()));
         Point before = null; // latest beginning of all that must have happened before
         for (int i = 0; i < points.size(); ) {
