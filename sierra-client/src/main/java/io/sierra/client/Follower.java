@@ -12,16 +12,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Follows events. One thread reads and handles them, so a slow handler needs no memory: further
- * events wait in the sockets and then in the server's files.
+ * events wait in the sockets and then in the server's files. That thread owns all state.
  */
 final class Follower extends Subscription {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -47,26 +49,39 @@ final class Follower extends Subscription {
     private final Thread thread;
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    /**
-     * The next sequence of each partition, of those that are known until a node has told how many
-     * there are. Only the subscription's thread writes them.
-     */
-    private volatile AtomicLongArray next;
+    /** Completes at the end, with the failure if there was one. */
+    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
+
+    private final Waits waits = new Waits();
+
+    /** Positions of the partitions that have one. */
+    private final Map<Integer, Position> next = new ConcurrentHashMap<>();
+
+    private Progress progress = (partition, sequence) -> {};
+
+    /** Number of partitions, once a node has told it. */
+    private int partitions;
 
     /** The next version, if a single stream is followed. */
     private long nextVersion;
 
     private long pauseMillis;
 
-    private volatile State state = State.waiting("the first connection");
+    @Published private volatile State state = State.waiting("the first connection");
 
-    /** Number of threads in {@link #awaitPast}. */
-    private volatile int waiting;
+    /** The connection in use; {@link #close} ends a read by closing it. */
+    @Published private volatile @Nullable RespConnection connection;
 
-    // Guarded by this.
-    private @Nullable RespConnection connection;
-    private boolean hasEnded;
-    private @Nullable RuntimeException failure;
+    /** The next sequence of a partition. */
+    private static final class Position {
+        @Published private volatile long sequence;
+    }
+
+    /** Hears of each position before which all events were handed on or filtered out. */
+    @FunctionalInterface
+    interface Progress {
+        void onPosition(int partition, long sequence);
+    }
 
     /**
      * Describes a subscription.
@@ -87,10 +102,8 @@ final class Follower extends Subscription {
         this.names = names;
         this.handler = handler;
         this.onCaughtUp = onCaughtUp;
-        int known = start.next().keySet().stream().mapToInt(id -> id + 1).max().orElse(0);
-        this.next = new AtomicLongArray(known);
         this.nextVersion = scope.fromVersion();
-        start.next().forEach(next::set);
+        start.next().forEach(this::setPosition);
         this.thread = new Thread(this::run, "sierra-subscription");
         thread.setDaemon(true);
     }
@@ -99,6 +112,12 @@ final class Follower extends Subscription {
         client.register(this);
         thread.start();
         return this;
+    }
+
+    /** Begins, and tells of positions on the subscription's thread. */
+    Follower begin(Progress listener) {
+        progress = listener;
+        return begin();
     }
 
     boolean hasEnded() {
@@ -111,75 +130,56 @@ final class Follower extends Subscription {
     }
 
     private long position(int partition) {
-        AtomicLongArray known = next;
-        return partition < known.length() ? known.get(partition) : 0;
+        Position position = next.get(partition);
+        return position == null ? 0 : position.sequence;
     }
 
-    private void makeRoom(int partitions) {
-        AtomicLongArray known = next;
-        if (known.length() < partitions) {
-            AtomicLongArray all = new AtomicLongArray(partitions);
-            for (int partition = 0; partition < known.length(); partition++) {
-                all.set(partition, known.get(partition));
-            }
-            next = all;
-        }
+    private void setPosition(int partition, long sequence) {
+        next.computeIfAbsent(partition, unused -> new Position()).sequence = sequence;
     }
 
     @Override
     public Positions positions() {
-        AtomicLongArray next = this.next;
         Map<Integer, Long> positions = new TreeMap<>();
-        for (int partition = 0; partition < next.length(); partition++) {
-            if (next.get(partition) > 0) {
-                positions.put(partition, next.get(partition));
+        next.forEach((partition, position) -> {
+            long sequence = position.sequence;
+            if (sequence > 0) {
+                positions.put(partition, sequence);
             }
-        }
+        });
         return new Positions(positions);
     }
 
     @Override
-    public synchronized boolean awaitPast(Appended appended, Duration patience) {
-        long end = System.nanoTime() + patience.toNanos();
-        waiting++;
+    public boolean awaitPast(Appended appended, Duration patience) {
         try {
-            while (position(appended.partition()) <= appended.lastSequence() && !hasEnded) {
-                long leftMillis = (end - System.nanoTime()) / 1_000_000;
-                if (leftMillis <= 0) {
-                    return false;
-                }
-                wait(leftMillis);
-            }
+            waits.await(() -> isPast(appended) || end.isDone(), patience.toNanos());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } finally {
-            waiting--;
         }
+        return isPast(appended);
+    }
+
+    private boolean isPast(Appended appended) {
         return position(appended.partition()) > appended.lastSequence();
     }
 
     @Override
-    public synchronized void join() {
-        try {
-            while (!hasEnded) {
-                wait();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return;
-        }
-        if (failure != null) {
-            throw failure;
-        }
+    public void join() {
+        join(end);
+    }
+
+    /** Closes, and waits for the end even if the caller is interrupted; throws like a join. */
+    void closeAndJoin() {
+        close();
+        var unused = end.join();
+        join();
     }
 
     @Override
     public void close() {
-        RespConnection open;
-        synchronized (this) {
-            closing.countDown();
-            open = connection;
-        }
+        closing.countDown(); // first: the thread looks at it after it has published a connection
+        RespConnection open = connection;
         if (open != null) {
             open.close();
         }
@@ -200,11 +200,8 @@ final class Follower extends Subscription {
         }
         state = State.ended(thrown);
         close();
-        synchronized (this) {
-            failure = thrown;
-            hasEnded = true;
-            notifyAll();
-        }
+        end.complete(Optional.ofNullable(thrown));
+        waits.onMoved();
     }
 
     private boolean isClosed() {
@@ -216,8 +213,9 @@ final class Follower extends Subscription {
         long startNanos = System.nanoTime();
         try {
             Opened opened = client.connector().open(node);
-            makeRoom(opened.partitions());
-            if (use(opened.connection())) {
+            partitions = opened.partitions();
+            connection = opened.connection();
+            if (!isClosed()) {
                 opened.socket().setSoTimeout(SILENCE_MILLIS);
                 new Feed(opened.connection()).read();
             }
@@ -241,17 +239,9 @@ final class Follower extends Subscription {
         state = State.waiting(node + ": " + reason);
     }
 
-    private synchronized boolean use(RespConnection opened) {
-        connection = opened;
-        return !isClosed();
-    }
-
     private void drop() {
-        RespConnection open;
-        synchronized (this) {
-            open = connection;
-            connection = null;
-        }
+        RespConnection open = connection;
+        connection = null;
         if (open != null) {
             open.close();
         }
@@ -409,7 +399,7 @@ final class Follower extends Subscription {
                 return;
             }
             while (!isInDoubt) {
-                asked = (asked + 1) % next.length();
+                asked = (asked + 1) % partitions;
                 if (scope.includes(asked)) {
                     break;
                 }
@@ -418,7 +408,7 @@ final class Follower extends Subscription {
         }
 
         private void onEnd(long last) throws IOException {
-            long position = scope.stream() == null ? next.get(asked) : nextVersion;
+            long position = scope.stream() == null ? position(asked) : nextVersion;
             if (isInDoubt && position <= missed) {
                 throw new IOException("it does not hear of new events");
             }
@@ -431,11 +421,8 @@ final class Follower extends Subscription {
     }
 
     private void advance(int partition, long sequence) {
-        next.set(partition, sequence);
-        if (waiting > 0) {
-            synchronized (this) {
-                notifyAll();
-            }
-        }
+        setPosition(partition, sequence);
+        progress.onPosition(partition, sequence);
+        waits.onMoved();
     }
 }

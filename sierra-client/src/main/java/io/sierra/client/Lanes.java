@@ -1,13 +1,16 @@
 package io.sierra.client;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Runs the tasks of one lane in their order, and several lanes side by side. */
+/**
+ * Runs the tasks of one lane in their order, and several lanes side by side. Each task begins at
+ * the end of the one before it, so a lane can own state like a thread.
+ */
 final class Lanes {
     /** Result of a task that is not to run again. */
     static final long DONE = -1;
@@ -24,8 +27,8 @@ final class Lanes {
 
     private final ScheduledThreadPoolExecutor threads;
 
-    /** Tasks of the lanes that have any, by key. Guarded by this. */
-    private final Map<Object, Deque<Task>> lanes = new HashMap<>();
+    /** End of the last task of the lanes that have any, by key. */
+    private final Map<Object, CompletableFuture<Void>> lastEnds = new ConcurrentHashMap<>();
 
     Lanes(int count, String name) {
         this.name = name;
@@ -40,49 +43,44 @@ final class Lanes {
         threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    synchronized void add(Object key, Task task) {
-        Deque<Task> lane = lanes.get(key);
-        if (lane == null) {
-            lane = new ArrayDeque<>();
-            lanes.put(key, lane);
-            schedule(key, lane, 0);
+    void add(Object key, Task task) {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        CompletableFuture<Void> before = lastEnds.put(key, end);
+        if (before == null) {
+            schedule(key, task, end, 0);
+        } else {
+            var unused = before.thenRun(() -> schedule(key, task, end, 0));
         }
-        lane.add(task);
     }
 
     /** Adds a task that can wait for another time, unless the lane is busy. */
-    synchronized void addIfFree(Object key, Task task) {
-        if (!lanes.containsKey(key)) {
-            add(key, task);
+    void addIfFree(Object key, Task task) {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        if (lastEnds.putIfAbsent(key, end) == null) {
+            schedule(key, task, end, 0);
         }
     }
 
-    private void schedule(Object key, Deque<Task> lane, long millis) {
-        if (!threads.isShutdown()) {
-            var unused = threads.schedule(() -> run(key, lane), millis, TimeUnit.MILLISECONDS);
+    private void schedule(Object key, Task task, CompletableFuture<Void> end, long millis) {
+        try {
+            var unused = threads.schedule(() -> run(key, task, end), millis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            // The lanes have ended.
         }
     }
 
-    private void run(Object key, Deque<Task> lane) {
-        Task task;
-        synchronized (this) {
-            task = lane.element();
-        }
+    private void run(Object key, Task task, CompletableFuture<Void> end) {
         long pauseMillis = task.run();
-        synchronized (this) {
-            if (pauseMillis == DONE) {
-                lane.remove();
-            }
-            if (lane.isEmpty()) {
-                lanes.remove(key);
-            } else {
-                schedule(key, lane, Math.max(0, pauseMillis));
-            }
+        if (pauseMillis == DONE) {
+            lastEnds.remove(key, end);
+            end.complete(null);
+        } else {
+            schedule(key, task, end, Math.max(0, pauseMillis));
         }
     }
 
     /** Ends all lanes after the tasks that are running. */
-    synchronized void end() {
+    void end() {
         threads.shutdown();
     }
 }

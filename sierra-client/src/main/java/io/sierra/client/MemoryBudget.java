@@ -1,16 +1,23 @@
 package io.sierra.client;
 
 import io.sierra.client.resp.StoredEvent;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.jspecify.annotations.Nullable;
 
-/** Limits the memory of events that wait to be handled. */
+/**
+ * Limits the memory of events that wait to be handled. The thread that receives them owns the
+ * count, and others send it messages.
+ */
 final class MemoryBudget {
     private static final long MAX_BYTES = 16L << 20;
 
     /** Memory of an event without its payload, about. */
     private static final long EVENT_BYTES = 300;
 
-    // Guarded by this.
+    /** Changes by other threads; about one for each event that is counted, at most. */
+    private final BlockingQueue<Runnable> messages = new LinkedBlockingQueue<>();
+
     private long bytes;
     private boolean isOpen;
 
@@ -18,40 +25,33 @@ final class MemoryBudget {
         return EVENT_BYTES + event.payload().length + event.metadata().length;
     }
 
-    synchronized void add(StoredEvent event) {
+    /** Counts an event; for the owner. */
+    void add(StoredEvent event) {
         bytes += sizeOf(event);
     }
 
-    synchronized void remove(StoredEvent event) {
-        bytes -= sizeOf(event);
-        notifyAll();
-    }
-
-    /** Waits until there is memory for more events. */
-    synchronized void await() {
+    /** Waits until there is memory for more events; for the owner. */
+    void await() {
         try {
-            while (bytes > MAX_BYTES && !isOpen) {
-                wait();
+            for (Runnable message = next(); message != null; message = next()) {
+                message.run();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** Waits until an event leaves or the time is up; returns false if it was interrupted. */
-    synchronized boolean awaitChange(long millis) {
-        try {
-            TimeUnit.MILLISECONDS.timedWait(this, millis);
-            return true;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+    private @Nullable Runnable next() throws InterruptedException {
+        return bytes > MAX_BYTES && !isOpen ? messages.take() : messages.poll();
+    }
+
+    void remove(StoredEvent event) {
+        long size = sizeOf(event);
+        messages.add(() -> bytes -= size);
     }
 
     /** Lets nobody wait while this is true. */
-    synchronized void setOpen(boolean newOpen) {
-        isOpen = newOpen;
-        notifyAll();
+    void setOpen(boolean newOpen) {
+        messages.add(() -> isOpen = newOpen);
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.client;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,23 +18,25 @@ public final class Metadata {
     private static final String CORRELATION_ID = "correlation_id";
     private static final String CAUSATION_ID = "causation_id";
 
-    /** The stored bytes until they are parsed; null for metadata that were created here. */
-    private byte @Nullable [] stored;
+    private final Supplier<Map<String, String>> source;
 
-    private Map<String, String> entries;
+    /**
+     * Null until the first use. Threads that meet here each ask the source, with equal results; an
+     * unmodifiable map is safe to share, as its field is final.
+     */
+    private @Nullable Map<String, String> entries;
 
     private Metadata(Map<String, String> entries) {
-        this.entries = entries;
+        this.source = () -> entries;
+    }
+
+    private Metadata(byte[] stored) {
+        this.source = () -> Collections.unmodifiableMap(FlatJson.read(Text.of(stored)));
     }
 
     /** Metadata of a stored event, which are parsed at the first use, as that is rare. */
     static Metadata ofStored(byte[] stored) {
-        if (stored.length == 0) {
-            return NONE;
-        }
-        Metadata metadata = new Metadata(Map.of());
-        metadata.stored = stored;
-        return metadata;
+        return stored.length == 0 ? NONE : new Metadata(stored);
     }
 
     /** Creates metadata with an id for what belongs together: a request, a basket, a process. */
@@ -56,12 +59,13 @@ public final class Metadata {
     }
 
     /** All entries. Values that are not strings appear as JSON. */
-    public synchronized Map<String, String> entries() {
-        if (stored != null) {
-            entries = Collections.unmodifiableMap(FlatJson.read(Text.of(stored)));
-            stored = null;
+    public Map<String, String> entries() {
+        Map<String, String> known = entries;
+        if (known == null) {
+            known = source.get();
+            entries = known;
         }
-        return entries;
+        return known;
     }
 
     /** Id of the request or process that the event belongs to; null if there is none. */

@@ -2,15 +2,29 @@ package io.sierra.client;
 
 import io.sierra.client.resp.StoredEvent;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The events of a partition that are not handled yet, and the position before which all are. */
+/**
+ * The events of a partition that are not handled yet, and the position before which all are.
+ *
+ * <p>Two owners each publish a snapshot. The <em>receiver</em> owns what has come: it is the thread
+ * of the subscription, or that of the processor while there is no subscription. The <em>lane of the
+ * partition</em> owns the stored position. Events go from the receiver to the lanes through a
+ * sorted queue, which they leave when they are handled.
+ */
 final class PartitionWork {
+    /** Sign of {@link #running}: no more work begins. */
+    private static final int CLOSED = Integer.MIN_VALUE;
+
     final int partition;
 
     /** Position at the start. */
@@ -27,176 +41,266 @@ final class PartitionWork {
 
     private final MemoryBudget memory;
 
-    // Guarded by this.
-    private final TreeMap<Long, StoredEvent> waiting = new TreeMap<>();
+    private final Waits waits = new Waits();
 
-    /** Position in the store of the processor, as far as is known here. */
-    private long stored;
+    /** Written by the receiver. */
+    @Published private volatile Received received;
 
-    /** Position after the last event that came. */
-    private long received;
+    /** Written by the lane of the partition. */
+    @Published private volatile Stored stored;
 
-    private int running;
-    private boolean isScheduled;
-    private boolean isClosed;
+    /** Number of lanes that work on the partition, and {@link #CLOSED}. */
+    private final AtomicInteger running = new AtomicInteger();
 
-    /** Whether events have to be sent again. */
-    private boolean isSetBack;
+    /** Whether a task will look for events. The receiver sets it, and the task clears it. */
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
 
-    /** Event that only another release can handle; nothing is received from there on. */
-    private @Nullable StoredEvent foreign;
+    /**
+     * What has come.
+     *
+     * @param epoch of the stored position from which the events were sent
+     * @param waiting events by sequence; each epoch has its own, so that none is mixed up
+     * @param end position after the last event that came
+     * @param foreign event that only another release can handle; nothing is received from there on
+     */
+    private record Received(
+            int epoch,
+            ConcurrentNavigableMap<Long, StoredEvent> waiting,
+            long end,
+            @Nullable StoredEvent foreign) {
+        static Received nothing(int epoch, long position) {
+            return new Received(
+                    epoch, new ConcurrentSkipListMap<>(), position, /* foreign= */ null);
+        }
+
+        Received upTo(long newEnd, @Nullable StoredEvent newForeign) {
+            return new Received(epoch, waiting, newEnd, newForeign);
+        }
+    }
+
+    /**
+     * Position in the store of the processor, as far as is known here.
+     *
+     * @param epoch number of times that it was set back
+     */
+    private record Stored(int epoch, long position) {}
 
     PartitionWork(int partition, long stored, Selections selections, MemoryBudget memory) {
         this.partition = partition;
         this.selections = selections;
         this.start = stored;
-        this.stored = stored;
-        this.received = stored;
+        this.stored = new Stored(/* epoch= */ 0, stored);
+        this.received = Received.nothing(/* epoch= */ 0, stored);
         this.memory = memory;
     }
 
+    // For the receiver.
+
     /** Adds an event; returns false if it came before or does not matter any more. */
-    synchronized boolean add(StoredEvent event) {
+    boolean add(StoredEvent event) {
         if (!isAwaited(event)) {
             return false;
         }
-        received = event.sequence() + 1;
-        waiting.put(event.sequence(), event);
         memory.add(event);
+        received.waiting().put(event.sequence(), event);
+        received = received.upTo(event.sequence() + 1, /* newForeign= */ null);
+        if (isOutdated(event)) { // the position has moved meanwhile, perhaps without seeing it
+            finish(event);
+            return false;
+        }
         return true;
     }
 
     private boolean isAwaited(StoredEvent event) {
-        return event.sequence() >= received && !isClosed && !isSetBack && foreign == null;
+        return event.sequence() >= received.end() && isReceiving() && !isOutdated(event);
+    }
+
+    private boolean isReceiving() {
+        return received.foreign() == null && !isClosed();
+    }
+
+    private boolean isOutdated(StoredEvent event) {
+        Stored now = stored;
+        return now.epoch() != received.epoch() || event.sequence() < now.position();
     }
 
     /**
      * Leaves this event and all after it to another release; returns false if that was done before.
      */
-    synchronized boolean stopBefore(StoredEvent event) {
+    boolean stopBefore(StoredEvent event) {
         if (!isAwaited(event)) {
             return false;
         }
-        received = event.sequence();
-        foreign = event;
+        received = received.upTo(event.sequence(), event);
         return true;
     }
 
-    /** The event that is left to another release; null if there is none. */
-    synchronized @Nullable StoredEvent foreign() {
-        return foreign;
-    }
-
     /** Moves past events that were not selected. */
-    synchronized void skipTo(long sequence) {
-        if (!isSetBack && foreign == null) {
-            received = Math.max(received, sequence);
+    void skipTo(long sequence) {
+        if (sequence > received.end() && isReceiving()) {
+            received = received.upTo(sequence, /* newForeign= */ null);
+            waits.onMoved();
         }
     }
 
     /** Position from which events have to be sent. */
-    synchronized long startAgain() {
-        isSetBack = false;
-        foreign = null;
-        return received;
-    }
-
-    synchronized boolean isSetBack() {
-        return isSetBack;
-    }
-
-    /** Position before which all events are handled or were not selected. */
-    synchronized long done() {
-        return waiting.isEmpty() ? received : waiting.firstKey();
-    }
-
-    /** Time of the first event that waits; null if none does. */
-    synchronized @Nullable Long waitingSince() {
-        StoredEvent first = waiting.isEmpty() ? foreign : waiting.firstEntry().getValue();
-        return first == null ? null : first.timestampMillis();
-    }
-
-    synchronized long stored() {
-        return stored;
+    long startAgain() {
+        Stored now = stored;
+        Received before = received;
+        if (before.epoch() == now.epoch()) {
+            received = before.upTo(Math.max(before.end(), now.position()), /* newForeign= */ null);
+        } else {
+            received = Received.nothing(now.epoch(), now.position());
+            drop(before.waiting());
+        }
+        return received.end();
     }
 
     /**
      * Returns whether the caller has to schedule a task, which takes events until there are none.
      */
-    synchronized boolean schedule() {
-        boolean wasScheduled = isScheduled;
-        isScheduled = true;
-        return !wasScheduled;
+    boolean schedule() {
+        return !isScheduled.get() && !isScheduled.getAndSet(true);
     }
 
-    /** Begins to handle the first events, until {@link #end}. None: the task is over. */
-    synchronized List<StoredEvent> begin(int limit) {
-        if (isClosed || waiting.isEmpty()) {
-            isScheduled = false;
-            return List.of();
-        }
-        running++;
-        return waiting.values().stream().limit(limit).toList();
+    /** Frees the memory of the events that were not handled; the position stays. */
+    void clear() {
+        assert isClosed() : this;
+        Received before = received;
+        received = Received.nothing(before.epoch(), done());
+        drop(before.waiting());
     }
+
+    // For the lane of the partition.
+
+    /** Begins to handle the first events, until {@link #end}. None: the task is over. */
+    List<StoredEvent> begin(int limit) {
+        List<StoredEvent> events = first(limit);
+        if (events.isEmpty()) {
+            isScheduled.set(false);
+            events = first(limit); // the receiver may have counted on this task meanwhile
+        }
+        return !events.isEmpty() && begin() ? events : List.of();
+    }
+
+    /** The first events that wait. They have no gaps, unless the partition is closed by now. */
+    private List<StoredEvent> first(int limit) {
+        Received seen = received;
+        List<StoredEvent> events = new ArrayList<>();
+        if (seen.epoch() == stored.epoch()) {
+            Iterator<StoredEvent> all = seen.waiting().tailMap(stored()).values().iterator();
+            while (events.size() < limit && all.hasNext()) {
+                events.add(all.next());
+            }
+        }
+        return events;
+    }
+
+    /** Follows the stored position, which others or an operator may have changed. */
+    void moveTo(long position) {
+        Stored before = stored;
+        if (position < before.position()) {
+            Received outdated = received; // first: the receiver may begin the new epoch at once
+            stored = new Stored(before.epoch() + 1, position);
+            drop(outdated.waiting());
+        } else {
+            stored = new Stored(before.epoch(), position);
+            drop(received.waiting().headMap(position));
+        }
+        waits.onMoved();
+    }
+
+    // For any thread.
 
     /**
      * Begins to handle an event, until {@link #end}; returns false if it does not matter any more.
      */
-    synchronized boolean begin(StoredEvent event) {
-        return waiting.containsKey(event.sequence()) && begin();
+    boolean begin(StoredEvent event) {
+        return received.waiting().containsKey(event.sequence()) && begin();
     }
 
     /** Begins to work, until {@link #end}; returns false if the partition is closed. */
-    synchronized boolean begin() {
-        if (!isClosed) {
-            running++;
-        }
-        return !isClosed;
+    boolean begin() {
+        return running.getAndUpdate(count -> count < 0 ? count : count + 1) >= 0;
     }
 
-    synchronized void end() {
-        running--;
+    void end() {
+        assert !isIdle() : this;
+        running.decrementAndGet();
     }
 
-    synchronized boolean isIdle() {
-        return running == 0;
-    }
-
-    /** Removes an event that was handled. */
-    synchronized void finish(StoredEvent event) {
-        if (waiting.remove(event.sequence(), event)) {
-            memory.remove(event);
-        }
-    }
-
-    /** Follows the stored position, which others or an operator may have changed. */
-    synchronized void moveTo(long position) {
-        if (position < stored) {
-            remove(waiting.values());
-            received = position;
-            isSetBack = true;
-        } else {
-            remove(waiting.headMap(position).values());
-            received = Math.max(received, position);
-            isSetBack |= foreign != null && position > foreign.sequence();
-        }
-        stored = position;
-    }
-
-    private void remove(Collection<StoredEvent> events) {
-        new ArrayList<>(events).forEach(memory::remove);
-        events.clear();
+    boolean isIdle() {
+        return (running.get() & ~CLOSED) == 0;
     }
 
     /** Begins no more events. */
-    synchronized void close() {
-        isClosed = true;
+    void close() {
+        running.updateAndGet(count -> count | CLOSED);
     }
 
-    /** Frees the memory of the events that were not handled; the position stays. */
-    synchronized void clear() {
-        received = done();
-        remove(waiting.values());
+    boolean isClosed() {
+        return running.get() < 0;
+    }
+
+    /** Removes an event that was handled. */
+    void finish(StoredEvent event) {
+        if (received.waiting().remove(event.sequence(), event)) {
+            memory.remove(event);
+            waits.onMoved();
+        }
+    }
+
+    private void drop(ConcurrentNavigableMap<Long, StoredEvent> events) {
+        for (var first = events.pollFirstEntry(); first != null; first = events.pollFirstEntry()) {
+            memory.remove(first.getValue());
+        }
+    }
+
+    /** The event that is left to another release; null if there is none. */
+    @Nullable StoredEvent foreign() {
+        return received.foreign();
+    }
+
+    /** Whether events have to be sent again. */
+    boolean isSetBack() {
+        Received seen = received;
+        StoredEvent foreign = seen.foreign();
+        Stored now = stored;
+        return seen.epoch() != now.epoch()
+                || (foreign != null && now.position() > foreign.sequence());
+    }
+
+    /**
+     * Position before which all events are handled or were not selected.
+     *
+     * <p>The order of the reads keeps it from being too high. An event waits before it counts as
+     * received, and leaves unhandled only after a new snapshot tells why.
+     */
+    long done() {
+        Received before = received;
+        Map.Entry<Long, StoredEvent> first = before.waiting().firstEntry();
+        long end = Math.min(before.end(), received.end());
+        Stored now = stored;
+        return before.epoch() == now.epoch()
+                ? Math.max(now.position(), first == null ? end : Math.min(end, first.getKey()))
+                : now.position();
+    }
+
+    /** Waits until an event is done, or until the time is up. */
+    void awaitPast(long sequence, long nanos) throws InterruptedException {
+        waits.await(() -> done() > sequence, nanos);
+    }
+
+    /** Time of the first event that waits; null if none does. */
+    @Nullable Long waitingSince() {
+        Received seen = received;
+        Map.Entry<Long, StoredEvent> entry = seen.waiting().firstEntry();
+        StoredEvent first = entry == null ? seen.foreign() : entry.getValue();
+        return first == null ? null : first.timestampMillis();
+    }
+
+    long stored() {
+        return stored.position();
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A running processor. It follows the partitions that this instance has, and hands their events to
- * a worker. Once a second a thread looks which partitions these are.
+ * a worker. Once a second a thread looks which partitions these are. That thread owns the state
+ * here, and publishes what others ask for.
  */
 final class RunningProcessor extends Subscription {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -44,14 +46,14 @@ final class RunningProcessor extends Subscription {
     private final MemoryBudget memory = new MemoryBudget();
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final CountDownLatch closing = new CountDownLatch(1);
-    private final CountDownLatch end = new CountDownLatch(1);
+
+    /** Completes at the end, with the failure if there was one. */
+    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
 
     /** The partitions of this instance. Only its thread changes them. */
     private final Map<Integer, PartitionWork> partitions = new ConcurrentHashMap<>();
 
-    private volatile Selections selections = Selections.NONE; // only its thread changes them
-
-    private volatile @Nullable Follower follower; // only its thread changes it
+    @Published private volatile View view = new View(Selections.NONE, null, "", 0);
 
     /** Ends of all partitions after some were opened; null once they were compared. */
     private @Nullable CompletableFuture<Positions> ends;
@@ -65,10 +67,30 @@ final class RunningProcessor extends Subscription {
 
     private int failedTicks;
 
-    /** What keeps the processor from handling events; empty if nothing does. */
-    private volatile String obstacle = "";
+    /**
+     * What other threads see of the processor.
+     *
+     * @param obstacle what keeps it from handling events; empty if nothing does
+     * @param parked number of parked events of all instances
+     */
+    private record View(
+            Selections selections, @Nullable Follower follower, String obstacle, int parked) {
+        View withSelections(Selections present) {
+            return new View(present, follower, obstacle, parked);
+        }
 
-    private volatile @Nullable RuntimeException failure;
+        View withFollower(@Nullable Follower current) {
+            return new View(selections, current, obstacle, parked);
+        }
+
+        View withObstacle(String reason) {
+            return new View(selections, follower, reason, parked);
+        }
+
+        View withParked(int events) {
+            return new View(selections, follower, obstacle, events);
+        }
+    }
 
     RunningProcessor(
             SierraClient client, Registration registration, Share share, Worker<?> worker) {
@@ -99,6 +121,7 @@ final class RunningProcessor extends Subscription {
     }
 
     private void run() {
+        RuntimeException failure = null;
         try {
             do {
                 tick();
@@ -116,17 +139,14 @@ final class RunningProcessor extends Subscription {
             failure = failure == null ? e : failure;
         } finally {
             client.forget(this);
-            end.countDown();
+            end.complete(Optional.ofNullable(failure));
         }
     }
 
     private void tick() {
-        Follower current = follower;
-        if (current != null) {
-            if (current.hasEnded()) {
-                current.join(); // throws the reason
-            }
-            onPositions(current.positions());
+        Follower current = view.follower();
+        if (current != null && current.hasEnded()) {
+            current.join(); // throws the reason
         }
         requireSameStore();
         try {
@@ -136,14 +156,14 @@ final class RunningProcessor extends Subscription {
             if (renewPartitions()) {
                 follow();
             }
-            worker.onTick(partitions);
+            worker.onTick(partitions, parked -> view = view.withParked(parked));
             failedTicks = 0;
-            obstacle = "";
+            view = view.withObstacle("");
         } catch (MissedEventsException e) {
             throw e;
         } catch (Exception e) {
             failedTicks++;
-            obstacle = "positions: " + e;
+            view = view.withObstacle("positions: " + e);
             if (failedTicks == 2) { // one may be another instance's first second
                 boolean isKnown = e instanceof UnavailableException; // the client tells of it
                 LOG.log(
@@ -185,13 +205,13 @@ final class RunningProcessor extends Subscription {
             } finally {
                 firstAttempt.countDown();
             }
-            if (!present.equals(selections)) {
+            if (!present.equals(view.selections())) {
                 adopt(present);
             }
             if (present.allow(registration.mine)) {
                 return true;
             }
-            obstacle = "the search for missed events";
+            view = view.withObstacle("the search for missed events");
             registration.check(present, closing);
         }
         return false;
@@ -207,28 +227,33 @@ final class RunningProcessor extends Subscription {
                     "{0} knows less than another release, and leaves the work to it",
                     name());
         }
-        selections = present;
+        view = view.withSelections(present);
     }
 
     private boolean knowsLess() {
-        return selections.exceed(registration.mine);
+        return view.selections().exceed(registration.mine);
     }
 
     /** Returns whether other events have to be followed. */
     private boolean renewPartitions() throws Exception {
         Set<Integer> mine = share.renew(knowsLess());
-        Set<Integer> lost = new TreeSet<>(partitions.keySet());
-        lost.removeAll(mine);
+        Set<Integer> lost = new TreeSet<>();
         Set<Integer> added = new TreeSet<>(mine);
-        added.removeAll(partitions.keySet());
+        partitions.forEach((partition, work) -> {
+            if (mine.contains(partition) && !work.isClosed()) {
+                added.remove(partition);
+            } else {
+                lost.add(partition);
+            }
+        });
         if (lost.isEmpty() && added.isEmpty()) {
-            return follower == null
+            return view.follower() == null
                     || partitions.values().stream().anyMatch(PartitionWork::isSetBack);
         }
         unfollow();
         leave(lost, HANDOVER_MILLIS);
         if (!added.isEmpty()) {
-            partitions.putAll(worker.open(added, selections, memory));
+            partitions.putAll(worker.open(added, view.selections(), memory));
             ends = client.ends();
         }
         return true;
@@ -251,7 +276,7 @@ final class RunningProcessor extends Subscription {
         }
         for (PartitionWork work : works) {
             if (work.isIdle()) { // else its transaction may hold the lock of the position
-                worker.savePosition(work);
+                worker.saveLastPosition(work);
             }
             work.clear();
             partitions.remove(work.partition);
@@ -263,26 +288,27 @@ final class RunningProcessor extends Subscription {
         Map<Integer, Long> start = new TreeMap<>();
         partitions.forEach((partition, work) -> start.put(partition, work.startAgain()));
         if (!start.isEmpty()) {
-            follower =
+            Selections selections = view.selections();
+            Follower follower =
                     new Follower(
-                                    /* name= */ "",
-                                    client,
-                                    new Scope(null, 0, selections.prefix(), start.keySet()),
-                                    selections.names(),
-                                    new Positions(start),
-                                    this::onEvent,
-                                    this::onPositions)
-                            .begin();
+                            /* name= */ "",
+                            client,
+                            new Scope(null, 0, selections.prefix(), start.keySet()),
+                            selections.names(),
+                            new Positions(start),
+                            this::onEvent,
+                            caughtUp -> {});
+            view = view.withFollower(follower.begin(this::onPosition));
         }
     }
 
+    /** Ends the subscription, which makes this thread the receiver of all partitions. */
     private void unfollow() {
-        Follower current = follower;
+        Follower current = view.follower();
         if (current != null) {
-            follower = null;
+            view = view.withFollower(null);
             memory.setOpen(true);
-            current.close();
-            current.join();
+            current.closeAndJoin();
             memory.setOpen(false);
         }
     }
@@ -296,15 +322,11 @@ final class RunningProcessor extends Subscription {
     }
 
     /** Moves past events that were not selected. */
-    private void onPositions(Positions positions) {
-        positions
-                .next()
-                .forEach((partition, next) -> {
-                    PartitionWork work = partitions.get(partition);
-                    if (work != null) {
-                        work.skipTo(next);
-                    }
-                });
+    private void onPosition(int partition, long next) {
+        PartitionWork work = partitions.get(partition);
+        if (work != null) {
+            work.skipTo(next);
+        }
     }
 
     private void finish() {
@@ -314,7 +336,7 @@ final class RunningProcessor extends Subscription {
             worker.lanes.end();
             leave(Set.copyOf(partitions.keySet()), Long.MAX_VALUE / 1_000_000);
             try {
-                registration.end(selections);
+                registration.end(view.selections());
                 worker.end();
                 share.end();
             } catch (Exception e) {
@@ -325,11 +347,13 @@ final class RunningProcessor extends Subscription {
 
     @Override
     public State state() {
-        if (end.getCount() == 0) {
-            return State.ended(failure);
+        if (end.isDone()) {
+            return State.ended(end.join().orElse(null));
         }
-        Follower current = follower;
-        String reason = obstacle.isEmpty() ? worker.obstacle(partitions.values()) : obstacle;
+        View seen = view;
+        Follower current = seen.follower();
+        String reason =
+                seen.obstacle().isEmpty() ? worker.obstacle(partitions.values()) : seen.obstacle();
         if (!reason.isEmpty()) {
             return State.waiting(reason);
         }
@@ -356,15 +380,35 @@ final class RunningProcessor extends Subscription {
         long start = System.nanoTime();
         while (!isPast(appended)) {
             boolean isOver = System.nanoTime() - start > patience.toNanos();
-            if (isOver || closing.getCount() == 0 || !memory.awaitChange(ASK_MILLIS)) {
+            if (isOver || closing.getCount() == 0 || !awaitProgress(appended)) {
                 return false;
             }
         }
         return true;
     }
 
+    /** Waits for an event, or until it is time to ask again; returns false if interrupted. */
+    private boolean awaitProgress(Appended appended) {
+        PartitionWork work = partitions.get(appended.partition());
+        try {
+            if (work != null && isAllowed()) {
+                work.awaitPast(appended.lastSequence(), TimeUnit.MILLISECONDS.toNanos(ASK_MILLIS));
+            } else {
+                TimeUnit.MILLISECONDS.sleep(ASK_MILLIS);
+            }
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    private boolean isAllowed() {
+        return view.selections().allow(registration.mine);
+    }
+
     private boolean isPast(Appended appended) {
-        if (!selections.allow(registration.mine)) {
+        if (!isAllowed()) {
             return false; // it may be a missed event
         }
         PartitionWork work = partitions.get(appended.partition());
@@ -431,21 +475,12 @@ final class RunningProcessor extends Subscription {
     }
 
     double parked() {
-        return worker.parked();
+        return view.parked();
     }
 
     @Override
     public void join() {
-        try {
-            end.await();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return;
-        }
-        RuntimeException thrown = failure;
-        if (thrown != null) {
-            throw thrown;
-        }
+        join(end);
     }
 
     @Override

@@ -5,13 +5,11 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.lang.System.Logger.Level;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,9 +36,7 @@ final class Snapshots<S> {
      * The last snapshot of the streams with the same hash. The next one follows it, so that the
      * newest of a stream is stored last.
      */
-    private final List<CompletableFuture<Void>> lanes =
-            new ArrayList<>(
-                    Collections.nCopies(LANES, CompletableFuture.<Void>completedFuture(null)));
+    private final Map<Integer, CompletableFuture<Void>> lanes = new ConcurrentHashMap<>();
 
     Snapshots(Calls calls, EventTypes<?> events, int everyEvents, Class<S> state, int version) {
         if (everyEvents < 1) {
@@ -111,16 +107,17 @@ final class Snapshots<S> {
             return;
         }
         int lane = Math.floorMod(stream.hashCode(), LANES);
-        synchronized (lanes) {
-            lanes.set(
-                    lane,
-                    lanes.get(lane)
-                            .thenRunAsync(() -> append(stream, state.get()))
-                            .exceptionally(e -> {
-                                LOG.log(Level.DEBUG, "no snapshot of {0}: {1}", stream, e);
-                                return null;
-                            }));
-        }
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        CompletableFuture<Void> earlier = lanes.put(lane, end);
+        var unused =
+                (earlier == null ? CompletableFuture.completedFuture(null) : earlier)
+                        .thenRunAsync(() -> append(stream, state.get()))
+                        .whenComplete((stored, failure) -> {
+                            end.complete(null);
+                            if (failure != null) {
+                                LOG.log(Level.DEBUG, "no snapshot of {0}: {1}", stream, failure);
+                            }
+                        });
     }
 
     private void append(String stream, Known<S> known) {

@@ -66,7 +66,14 @@ final class StreamStore implements ProcessorStore {
     }
 
     @Override
-    public synchronized <T> T transact(Transaction<T> transaction) throws Exception {
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        return transact(transaction, /* storesPositions= */ false);
+    }
+
+    /** Runs one transaction at a time, on its caller's thread. */
+    private synchronized <T> T transact(Transaction<T> transaction, boolean storesPositions)
+            throws Exception {
+        isUrgent |= storesPositions && !unsaved.isEmpty();
         for (int attempt = 1; ; attempt++) {
             if (System.nanoTime() - readNanos >= FRESH_NANOS) {
                 read();
@@ -172,9 +179,8 @@ final class StreamStore implements ProcessorStore {
     }
 
     @Override
-    public synchronized void flush() throws Exception {
-        isUrgent |= !unsaved.isEmpty();
-        var unused = transact(Changes::positions);
+    public void flush() throws Exception {
+        var unused = transact(Changes::positions, /* storesPositions= */ true);
     }
 
     /**
@@ -191,7 +197,8 @@ final class StreamStore implements ProcessorStore {
                 : Long.MAX_VALUE;
     }
 
-    private synchronized long renew() {
+    /** Stores the state once more; for a store that no other thread knows. */
+    private long renew() {
         isUrgent = true;
         try {
             var unused = transact(Changes::positions);

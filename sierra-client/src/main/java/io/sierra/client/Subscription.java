@@ -1,6 +1,9 @@
 package io.sierra.client;
 
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /** Follows events until it is closed, even if connections are lost. Thread-safe. */
@@ -50,6 +53,20 @@ public abstract class Subscription implements AutoCloseable {
 
     /** Waits for the end; throws the exception with which the handler failed. */
     public abstract void join();
+
+    /** Waits for an end, unless the caller is interrupted; throws its failure if it has one. */
+    static void join(Future<Optional<RuntimeException>> end) {
+        try {
+            Optional<RuntimeException> failure = end.get();
+            if (failure.isPresent()) {
+                throw failure.get();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw Causes.unchecked(e);
+        }
+    }
 
     /** Ends the subscription after the current events; {@link #join} waits for that. */
     @Override

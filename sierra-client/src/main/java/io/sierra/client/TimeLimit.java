@@ -7,13 +7,15 @@ import java.util.concurrent.TimeUnit;
  * Time for an answer of the database, and for a pause between two statements. Many drivers wait for
  * ever on a silent connection, and databases for a silent client. The time doubles when it was too
  * short, so that slow transactions come to their end, too.
+ *
+ * <p>A limit belongs to one transaction, or to the lane of a partition.
  */
 final class TimeLimit {
     static final Duration DEFAULT = Duration.ofSeconds(30);
     static final Duration MAX = Duration.ofHours(1);
 
     private final long leastMillis;
-    private volatile long millis;
+    private long millis;
 
     TimeLimit(Duration least) {
         leastMillis = least.toMillis();

@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,11 +35,8 @@ abstract class Worker<E> {
     /** Number of batches or events that were handled. */
     private final AtomicLong successes = new AtomicLong();
 
-    /** Number of tasks whose last attempt failed. */
-    private final AtomicInteger failing = new AtomicInteger();
-
-    /** The failure for which some of them wait, if operators know of it. */
-    private final AtomicReference<String> told = new AtomicReference<>("");
+    /** Changed by every lane that fails, or goes on after that. */
+    private final AtomicReference<Failing> failing = new AtomicReference<>(Failing.NONE);
 
     /** Names of the events for another release that operators know of. */
     private final Set<String> toldNames = ConcurrentHashMap.newKeySet();
@@ -47,7 +44,22 @@ abstract class Worker<E> {
     /** Why parked events that are to be tried again wait; empty if they do not. */
     private final AtomicReference<String> retryObstacle = new AtomicReference<>("");
 
-    private volatile int parked;
+    /**
+     * The tasks whose last attempt failed.
+     *
+     * @param told the failure for which some of them wait, if operators know of it; else empty
+     */
+    private record Failing(int tasks, String told) {
+        static final Failing NONE = new Failing(0, "");
+
+        Failing plus(int more) {
+            return tasks + more == 0 ? NONE : new Failing(tasks + more, told);
+        }
+
+        Failing telling(String failure) {
+            return new Failing(tasks, failure);
+        }
+    }
 
     /**
      * Retries of an event that cannot be handled.
@@ -126,7 +138,8 @@ abstract class Worker<E> {
 
     /** What keeps events from being handled; empty if nothing does. */
     String obstacle(Collection<PartitionWork> partitions) {
-        String failure = told.get().isEmpty() ? retryObstacle.get() : told.get();
+        String told = failing.get().told();
+        String failure = told.isEmpty() ? retryObstacle.get() : told;
         return !failure.isEmpty()
                 ? failure
                 : partitions.stream()
@@ -237,7 +250,8 @@ abstract class Worker<E> {
         void end(PartitionWork work) {
             if (failed != null) {
                 failed = null;
-                if (failing.decrementAndGet() == 0 && !told.getAndSet("").isEmpty()) {
+                Failing before = failing.getAndUpdate(all -> all.plus(-1));
+                if (before.tasks() == 1 && !before.told().isEmpty()) {
                     LOG.log(Level.INFO, "{0} goes on at {1}", lanes.name, work);
                 }
             }
@@ -246,7 +260,7 @@ abstract class Worker<E> {
         private void add(StoredEvent event) {
             if (!event.equals(failed)) {
                 if (failed == null) {
-                    failing.incrementAndGet();
+                    failing.updateAndGet(all -> all.plus(1));
                 }
                 failed = event;
                 count = 0;
@@ -272,7 +286,9 @@ abstract class Worker<E> {
         private long await(PartitionWork work, Throwable reason, long pauseMillis) {
             boolean isNews =
                     System.nanoTime() - startNanos > TOLD_NANOS
-                            && told.getAndSet(work + ": " + reason).isEmpty();
+                            && failing.getAndUpdate(all -> all.telling(work + ": " + reason))
+                                    .told()
+                                    .isEmpty();
             LOG.log(
                     isNews ? Level.WARNING : Level.DEBUG,
                     "{0} waits at {1}: {2}",
@@ -291,7 +307,7 @@ abstract class Worker<E> {
                 return retries.pauseMillis(count);
             }
             if (successes.get() == successesBefore
-                    && (failing.get() > 1 || Database.isUnclear(reason))) {
+                    && (failing.get().tasks() > 1 || Database.isUnclear(reason))) {
                 long pause = Math.min(MAX_PAUSE_MILLIS, retries.pauseMillis(count));
                 return await(work, reason, Math.max(TRANSIENT_PAUSE_MILLIS, pause));
             }
@@ -319,8 +335,12 @@ abstract class Worker<E> {
         return Database.isTransient(failure);
     }
 
-    /** Stores positions, and tries parked events again; called about once a second. */
-    void onTick(Map<Integer, PartitionWork> partitions) throws Exception {
+    /**
+     * Stores positions, and tries parked events again; called about once a second.
+     *
+     * @param onParked gets the number of parked events of all instances
+     */
+    void onTick(Map<Integer, PartitionWork> partitions, IntConsumer onParked) throws Exception {
         for (PartitionWork work : partitions.values()) {
             if (work.done() > work.stored() || work.foreign() != null) {
                 lanes.addIfFree(
@@ -333,7 +353,7 @@ abstract class Worker<E> {
         }
         List<ParkedEvents.Entry> toRetry =
                 store.transact(changes -> {
-                    parked = changes.countParked();
+                    onParked.accept(changes.countParked());
                     return changes.toRetry();
                 });
         if (toRetry.stream().noneMatch(entry -> partitions.containsKey(entry.partition()))) {
@@ -359,13 +379,22 @@ abstract class Worker<E> {
         return retried.get();
     }
 
-    /** Number of parked events of all instances. */
-    int parked() {
-        return parked;
+    /** Stores the position of a closed partition. Its lane may do that, too, and only one wins. */
+    void saveLastPosition(PartitionWork work) {
+        long from = work.stored();
+        long done = work.done();
+        try {
+            if (done > from) {
+                var unused = store.transact(changes -> move(work, from, done, changes));
+            }
+        } catch (Exception e) {
+            onNotSaved(work, e);
+        }
     }
 
-    void savePosition(PartitionWork work) {
-        long from = work.stored(); // once: a lane may find a later one meanwhile
+    /** Stores the position; a step of the partition's lane. */
+    private void savePosition(PartitionWork work) {
+        long from = work.stored();
         long done = work.done();
         try {
             if (done > from) {
@@ -378,8 +407,12 @@ abstract class Worker<E> {
                 reopen(work); // the other release has been there
             }
         } catch (Exception e) {
-            LOG.log(Level.DEBUG, "{0} cannot store the position of {1}: {2}", lanes.name, work, e);
+            onNotSaved(work, e);
         }
+    }
+
+    private void onNotSaved(PartitionWork work, Exception reason) {
+        LOG.log(Level.DEBUG, "{0} cannot store the position of {1}: {2}", lanes.name, work, reason);
     }
 
     /**

@@ -3,7 +3,11 @@ package io.sierra.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.client.resp.StoredEvent;
+import java.util.List;
+import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class PartitionWorkTest {
@@ -52,5 +56,64 @@ class PartitionWorkTest {
         assertThat(work.add(event(13))).isFalse();
         assertThat(work.startAgain()).isEqualTo(4);
         assertThat(work.add(event(4))).isTrue();
+    }
+
+    @Test
+    void closedPartition_beginsNothing_andPassesOverNothing() {
+        StoredEvent waiting = event(12);
+        work.add(waiting);
+        assertThat(work.begin(waiting)).isTrue();
+        work.close();
+        assertThat(work.begin(1)).isEmpty();
+        assertThat(work.add(event(13))).isFalse();
+        work.skipTo(14);
+        assertThat(work.isIdle()).isFalse();
+        work.finish(waiting);
+        work.end();
+        assertThat(work.isIdle()).isTrue();
+        assertThat(work.done()).isEqualTo(13);
+    }
+
+    /** The receiver and the lane run side by side, while others move the position to and fro. */
+    @Test
+    void lane_getsTheEventsFromTheStoredPositionOn_withoutGaps() throws Exception {
+        long end = 100_000;
+        MemoryBudget memory = new MemoryBudget();
+        PartitionWork shared = new PartitionWork(3, 0, Selections.NONE, memory);
+        CompletableFuture<Void> receiver =
+                CompletableFuture.runAsync(() -> receive(shared, memory, end));
+        Random random = new Random(51);
+        try {
+            while (shared.stored() < end && !receiver.isDone()) {
+                long stored = shared.stored();
+                assertThat(shared.done()).isEqualTo(stored);
+                List<StoredEvent> batch = shared.begin(20);
+                if (batch.isEmpty()) {
+                    continue;
+                }
+                assertThat(batch.get(0).sequence()).isEqualTo(stored);
+                assertThat(batch.get(batch.size() - 1).sequence())
+                        .isEqualTo(stored + batch.size() - 1);
+                int step = random.nextInt(50) == 0 ? random.nextInt(-30, 30) : batch.size();
+                shared.moveTo(Math.max(0, stored + step));
+                shared.end();
+            }
+        } finally {
+            shared.close();
+            memory.setOpen(true);
+        }
+        receiver.get(1, TimeUnit.MINUTES);
+    }
+
+    private static void receive(PartitionWork work, MemoryBudget memory, long end) {
+        long next = 0;
+        while (!work.isClosed()) {
+            if (work.isSetBack()) {
+                next = work.startAgain();
+            }
+            if (next < Math.min(end, work.stored() + 1000) && work.add(event(next++))) {
+                memory.await();
+            }
+        }
     }
 }
