@@ -32,23 +32,26 @@ final class Call<T> {
     private final int repliesBefore;
     private final Decoder<T> decoder;
 
-    /** Whether an attempt has ended without telling whether it had an effect. */
-    volatile boolean mayBeDone;
+    /**
+     * Whether an attempt has ended without telling whether it had an effect. Any thread may set it,
+     * and none clears it.
+     */
+    @Published volatile boolean mayBeDone;
 
-    /** Time at which the last attempt was sent. */
-    volatile long sentNanos;
-
-    /** Time of the session's first refusal. */
-    volatile long refusedNanos;
+    /** Time of the session's first refusal; for the timer's thread. */
+    long refusedNanos;
 
     /** Whether a second connection has carried it, too; for the timer's thread. */
     boolean hasOvertaken;
 
-    /** Whether it was sent over a new connection because its own was silent. */
-    volatile boolean isSentAgain;
+    /** Whether it was sent again because its connection was silent; for the timer's thread. */
+    boolean isSentAgain;
 
-    /** Index of the node that leads the partition, if the answer names one. */
-    volatile int leader = -1;
+    /**
+     * Index of the node that leads the partition, if the answer names one; for the thread that has
+     * read the answer. If two copies are answered, either index will do.
+     */
+    int leader = -1;
 
     /** Number of attempts. Only one thread at a time handles the call. */
     int attempts;

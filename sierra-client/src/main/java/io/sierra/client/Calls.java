@@ -27,9 +27,14 @@ import java.util.regex.Pattern;
  * Sends commands, and repeats them while they may still succeed: at once on another node if one is
  * lost, and after a pause if the refusal is temporary. Appends have ids, so they are stored only
  * once.
+ *
+ * <p>The timer's thread owns the route of the calls. Others read it, and send messages to change
+ * it.
  */
 final class Calls implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    private static final String CLOSED = "the client is closed";
 
     private static final long TICK_MILLIS = 50;
     private static final long FIRST_PAUSE_MILLIS = 5;
@@ -84,12 +89,19 @@ final class Calls implements AutoCloseable {
     /** Calls between two attempts. */
     private final Set<Call<?>> paused = ConcurrentHashMap.newKeySet();
 
-    // Guarded by this.
-    private int nodeIndex;
-    private volatile int partitions; // any thread reads these four
-    private volatile Leaders leaders;
-    private volatile Session current;
-    private volatile boolean isClosed;
+    /** Completes when the route has the number of partitions, or the client is closed. */
+    private final CompletableFuture<Void> connected = new CompletableFuture<>();
+
+    @Published private volatile Route route;
+
+    /**
+     * Where calls go.
+     *
+     * @param partitions of the store; 0 if no node has told yet
+     * @param nodeIndex of the current session's node
+     * @param current session that takes all calls without a better place
+     */
+    private record Route(int partitions, Leaders leaders, int nodeIndex, Session current) {}
 
     /**
      * Creates the calls of one client.
@@ -101,11 +113,9 @@ final class Calls implements AutoCloseable {
         this.nodes = List.copyOf(nodes);
         this.connector = connector;
         this.patienceNanos = patience.toNanos();
-        this.partitions = partitions;
         this.timer = Executors.newSingleThreadScheduledExecutor(daemons("sierra-client-timer"));
         this.helpers = Executors.newCachedThreadPool(daemons("sierra-client-helper"));
-        this.leaders = new Leaders(this.nodes, connector, this, Math.max(1, partitions));
-        this.current = begin(this.nodes.get(0));
+        this.route = newRoute(partitions, /* nodeIndex= */ 0);
         var unused =
                 timer.scheduleWithFixedDelay(
                         this::watch, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
@@ -119,11 +129,39 @@ final class Calls implements AutoCloseable {
         };
     }
 
+    private Route newRoute(int partitions, int nodeIndex) {
+        return new Route(
+                partitions,
+                new Leaders(nodes, connector, this, Math.max(1, partitions)),
+                nodeIndex,
+                begin(nodes.get(nodeIndex), partitions));
+    }
+
     /** Begins a session, which connects when it is used. */
     Session begin(NodeAddress node) {
+        return begin(node, route.partitions());
+    }
+
+    private Session begin(NodeAddress node, int partitions) {
         Session session = new Session(node, this, Math.max(1, partitions));
         sessions.add(session);
+        if (isClosed()) { // closing may have missed it
+            session.close(new IOException(CLOSED));
+        }
         return session;
+    }
+
+    private boolean isClosed() {
+        return timer.isShutdown();
+    }
+
+    /** Sends a message to the timer's thread. It comes before calls that are repeated after it. */
+    private void tell(Runnable message) {
+        try {
+            timer.execute(message);
+        } catch (RejectedExecutionException e) {
+            // The client is closed.
+        }
     }
 
     /**
@@ -132,7 +170,7 @@ final class Calls implements AutoCloseable {
      * @throws UnavailableException if no node has told yet; one is asked
      */
     int partitions() {
-        int known = partitions;
+        int known = route.partitions();
         if (known == 0) {
             var unused = ping();
             throw new UnavailableException("no node has answered yet" + places());
@@ -142,7 +180,7 @@ final class Calls implements AutoCloseable {
 
     /** Whether a node has answered since the start. */
     boolean hasConnected() {
-        return partitions > 0;
+        return route.partitions() > 0;
     }
 
     /** Completes when a node answers. */
@@ -152,11 +190,13 @@ final class Calls implements AutoCloseable {
     }
 
     /** Notes the number of partitions, and begins to send appends to their leaders. */
-    private synchronized void onPartitions(int count) {
-        if (partitions == 0 && !isClosed) {
-            partitions = count;
-            leaders = new Leaders(nodes, connector, this, count);
-            current = begin(current.node);
+    private void onPartitions(int count) {
+        try {
+            if (!hasConnected()) {
+                route = newRoute(count, route.nodeIndex());
+            }
+        } finally {
+            connected.complete(null);
         }
     }
 
@@ -197,10 +237,14 @@ final class Calls implements AutoCloseable {
     }
 
     private void send(Call<?> call, long patienceForRoomNanos) {
-        if (isClosed) {
-            giveUp(call, "the client is closed");
+        if (isClosed()) {
+            giveUp(call, CLOSED);
         } else {
-            Session chosen = call.isAppend() ? leaders.choose(call.keyHash, current) : current;
+            Route now = route;
+            Session chosen =
+                    call.isAppend()
+                            ? now.leaders().choose(call.keyHash, now.current())
+                            : now.current();
             chosen.send(call, patienceForRoomNanos);
         }
     }
@@ -224,8 +268,11 @@ final class Calls implements AutoCloseable {
     /** Connects to a node. */
     RespConnection open(NodeAddress node) throws IOException {
         Opened opened = connector.open(node);
-        onPartitions(opened.partitions());
-        leaders.onNode(node, opened.index());
+        if (!hasConnected()) {
+            tell(() -> onPartitions(opened.partitions()));
+            connected.join(); // callers that get an answer here count on the new route
+        }
+        route.leaders().onNode(node, opened.index());
         return opened.connection();
     }
 
@@ -240,7 +287,7 @@ final class Calls implements AutoCloseable {
 
     /** Notes what an answer tells of the leader of a key's partition. */
     void onLeader(int keyHash, int leader) {
-        leaders.onLeader(keyHash, leader);
+        route.leaders().onLeader(keyHash, leader);
     }
 
     void onRefused(Call<?> call, Session session, String refusal) {
@@ -251,16 +298,21 @@ final class Calls implements AutoCloseable {
             call.answer.completeExceptionally(failureOf(call, code, refusal));
             return;
         }
+        tell(() -> noteRefusal(call, session, code));
+        repeat(call, refusal);
+    }
+
+    /** Leaves a node that has refused a call for too long. */
+    private void noteRefusal(Call<?> call, Session session, String code) {
         long now = System.nanoTime();
         if (call.refusedNanos == 0) {
             call.refusedNanos = now;
         }
         if (code.equals("ACTORSTOPPED") || now - call.refusedNanos > REFUSAL_NANOS) {
             call.refusedNanos = 0;
-            leaders.forget(session);
+            route.leaders().forget(session);
             moveOn(session);
         }
-        repeat(call, refusal);
     }
 
     /**
@@ -356,26 +408,39 @@ final class Calls implements AutoCloseable {
 
     private String places() {
         String reasons = connector.unreachable().toString();
-        return reasons.isEmpty() ? " at " + current.node : " (" + reasons + ")";
+        return reasons.isEmpty() ? " at " + route.current().node : " (" + reasons + ")";
     }
 
     void onEnd(Session session, IOException reason) {
-        leaders.forget(session);
-        synchronized (this) {
-            if (isClosed || session != current) {
-                return;
+        route.leaders().forget(session);
+        tell(() -> {
+            if (session == route.current()) {
+                LOG.log(
+                        System.Logger.Level.DEBUG,
+                        "{0} is lost: {1}",
+                        session.node,
+                        reason.getMessage());
+                moveOn(session);
+                sessions.remove(session);
             }
-        }
-        LOG.log(System.Logger.Level.DEBUG, "{0} is lost: {1}", session.node, reason.getMessage());
-        moveOn(session);
-        sessions.remove(session);
+        });
     }
 
     /** Sends new calls to the next node; those under way may still be answered. */
-    private synchronized void moveOn(Session session) {
-        if (session == current && !isClosed) {
-            nodeIndex = (nodeIndex + 1) % nodes.size();
-            current = begin(nodes.get(nodeIndex));
+    private void moveOn(Session session) {
+        replace(session, (route.nodeIndex() + 1) % nodes.size());
+    }
+
+    /** Begins a new current session, unless this one has been replaced before. */
+    private void replace(Session session, int nodeIndex) {
+        Route before = route;
+        if (session == before.current()) {
+            route =
+                    new Route(
+                            before.partitions(),
+                            before.leaders(),
+                            nodeIndex,
+                            begin(nodes.get(nodeIndex)));
         }
     }
 
@@ -390,11 +455,13 @@ final class Calls implements AutoCloseable {
                 helpers.execute(() -> ask(session));
             }
         }
-        Session kept = current;
+        Route now = route;
         List<Session> left =
                 sessions.stream()
                         .filter(session ->
-                                session != kept && !leaders.uses(session) && session.isIdle())
+                                session != now.current()
+                                        && !now.leaders().uses(session)
+                                        && session.isIdle())
                         .toList();
         sessions.removeAll(left);
         left.forEach(session -> session.close(new IOException("the client went to another node")));
@@ -404,7 +471,7 @@ final class Calls implements AutoCloseable {
     private void ask(Session session) {
         try {
             connector.open(session.node, SIGN_OF_LIFE_MILLIS).connection().close();
-            sendAgain(session);
+            tell(() -> sendAgain(session));
         } catch (IOException e) {
             session.close(new IOException("no sign of life: " + e.getMessage(), e));
             onEnd(session, e);
@@ -415,23 +482,17 @@ final class Calls implements AutoCloseable {
     private void sendAgain(Session session) {
         if (session.leaveIfSilent()) {
             LOG.log(System.Logger.Level.DEBUG, "connections to {0} are silent", session.node);
-            leaders.leave(session);
-            synchronized (this) {
-                if (session == current && !isClosed) {
-                    current = begin(session.node);
-                }
-            }
+            route.leaders().leave(session);
+            replace(session, route.nodeIndex());
             session.takeUnanswered().forEach(call -> send(call, /* patienceForRoomNanos= */ 0));
         }
     }
 
     @Override
     public void close() {
-        synchronized (this) {
-            isClosed = true;
-        }
         timer.shutdownNow();
-        IOException reason = new IOException("the client is closed");
+        connected.complete(null);
+        IOException reason = new IOException(CLOSED);
         sessions.forEach(session -> session.close(reason));
         paused.forEach(this::resume);
         helpers.shutdown();

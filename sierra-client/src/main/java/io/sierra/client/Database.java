@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Runs transactions and statements of plain SQL, which all databases understand. */
@@ -52,11 +53,28 @@ final class Database {
     private final Transactions transactions;
     private final Duration timeLimit;
     private final List<Table> tables;
-    private volatile boolean isPrepared;
-    private volatile @Nullable Dialect dialect;
 
+    /** Whether a framework ends transactions at their limit, with an exception of its own. */
+    private final boolean endsAtLimit;
+
+    // Written by the threads that find them out first; all find the same.
+    @Published private volatile boolean isPrepared;
+    @Published private volatile @Nullable Dialect dialect;
+
+    /** A database with transactions of JDBC. */
+    Database(DataSource source, Duration timeLimit, Table... tables) {
+        this(new PlainTransactions(source), /* endsAtLimit= */ false, timeLimit, tables);
+    }
+
+    /** A database with the transactions of a framework. */
     Database(Transactions transactions, Duration timeLimit, Table... tables) {
+        this(transactions, /* endsAtLimit= */ true, timeLimit, tables);
+    }
+
+    private Database(
+            Transactions transactions, boolean endsAtLimit, Duration timeLimit, Table... tables) {
         this.transactions = transactions;
+        this.endsAtLimit = endsAtLimit;
         this.timeLimit = timeLimit;
         this.tables = List.of(tables);
     }
@@ -154,9 +172,7 @@ final class Database {
             long tookNanos = System.nanoTime() - start;
             limit.onFailure(tookNanos);
             Exception reason = attempt.reasonOf(e);
-            // Frameworks end a transaction at its limit, each with an exception of its own.
-            boolean wasEnded =
-                    tookNanos >= allowed.toNanos() && !(transactions instanceof PlainTransactions);
+            boolean wasEnded = endsAtLimit && tookNanos >= allowed.toNanos();
             throw wasEnded && !isTransient(reason)
                     ? new SQLTimeoutException(
                             "the transaction took more than %s: %s".formatted(allowed, reason),

@@ -137,7 +137,7 @@ public final class Following<E> {
         Positions positions = start.isLatest() ? Calls.await(client.ends()) : start;
         Scope followed = scope;
         if (range != null) {
-            int partition = range.partitionIn(client);
+            int partition = range.partitionIn(client::partitionOf);
             followed = new Scope(null, 0, scope.prefix(), Set.of(partition));
             positions =
                     new Positions(Map.of(partition, positions.next().getOrDefault(partition, 0L)));

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Nodes that lead partitions, as the answers of others tell. Appends that go to them directly save
  * the cluster a message there and one back. Nothing depends on it: any node takes any append.
+ *
+ * <p>The hints have no owner: callers use and change them with each append, without a hand-over.
  */
 final class Leaders {
     private static final int UNKNOWN = -1;

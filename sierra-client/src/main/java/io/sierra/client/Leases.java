@@ -45,9 +45,7 @@ final class Leases implements Share {
     private record Beat(long count, long nanos) {}
 
     Leases(DataSource database, Duration timeLimit, String processor, IntSupplier partitions) {
-        this.database =
-                new Database(
-                        new PlainTransactions(database), timeLimit, Database.Table.SIERRA_LEASES);
+        this.database = new Database(database, timeLimit, Database.Table.SIERRA_LEASES);
         this.regular = new Group(processor);
         this.reserve = new Group(processor + "~");
         this.joined = regular;

@@ -7,7 +7,9 @@ import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -36,18 +38,35 @@ final class Pipeline {
     private final Object lock = new Object();
 
     /** Commands without an answer, in the order of sending. */
-    private final Queue<Call<?>> owed = new ConcurrentLinkedQueue<>();
+    private final Queue<Sent> owed = new ConcurrentLinkedQueue<>();
 
-    // Guarded by the lock.
+    /** Completes with the connection, or empty if the pipeline is closed before it has one. */
+    private final CompletableFuture<Optional<RespConnection>> connection =
+            new CompletableFuture<>();
+
+    // Guarded by the lock: the writer's mailbox, whose bytes have the order of the owed commands.
     private byte[] waiting = new byte[FIRST_BYTES];
     private int waitingLength;
-    private @Nullable Call<?> firstWaiting;
+    private @Nullable Sent firstWaiting;
     private boolean isWriterIdle;
-    private @Nullable RespConnection connection;
     private @Nullable IOException end;
 
-    private volatile long lastAnswerNanos = System.nanoTime();
-    private volatile boolean hasAnswered;
+    /** Written by the thread that reads. */
+    @Published private volatile Heard lastHeard = Heard.now(/* isAnswer= */ false);
+
+    /** A call on this connection, and when it was sent. Others may carry it, too. */
+    private record Sent(Call<?> call, long nanos) {}
+
+    /**
+     * A sign of the node.
+     *
+     * @param isAnswer false: the beginning of the connection
+     */
+    private record Heard(long nanos, boolean isAnswer) {
+        static Heard now(boolean isAnswer) {
+            return new Heard(System.nanoTime(), isAnswer);
+        }
+    }
 
     Pipeline(Session session, String name) {
         this.session = session;
@@ -72,10 +91,10 @@ final class Pipeline {
             awaitRoom(patienceNanos);
             ended = end;
             if (ended == null) {
-                call.sentNanos = System.nanoTime();
-                owed.add(call);
+                Sent sent = new Sent(call, System.nanoTime());
+                owed.add(sent);
                 if (waitingLength == 0) {
-                    firstWaiting = call;
+                    firstWaiting = sent;
                 }
                 add(call.command);
                 if (isWriterIdle) {
@@ -116,18 +135,14 @@ final class Pipeline {
     private void connectAndRead() {
         try {
             RespConnection opened = session.open();
-            synchronized (lock) {
-                if (end != null) {
-                    opened.close();
-                    return;
-                }
-                connection = opened;
+            if (!connection.complete(Optional.of(opened))) {
+                opened.close();
+                return;
             }
-            lastAnswerNanos = System.nanoTime();
+            lastHeard = Heard.now(/* isAnswer= */ false);
             start(() -> write(opened), name + "-writer");
             while (true) {
                 readAnswer(opened.reader());
-                hasAnswered = true;
             }
         } catch (IOException e) {
             close(e);
@@ -142,7 +157,7 @@ final class Pipeline {
             while (true) {
                 byte[] commands;
                 int length;
-                Call<?> first;
+                Sent first;
                 synchronized (lock) {
                     while (waitingLength == 0 && end == null) {
                         isWriterIdle = true;
@@ -177,29 +192,30 @@ final class Pipeline {
      * @param first of the commands that were just written
      */
     @SuppressWarnings("ThreadPriorityCheck") // nothing but speed depends on the scheduler
-    private void letOthersCall(@Nullable Call<?> first) {
-        Call<?> oldest = owed.peek();
-        if (oldest != null && oldest != first) {
+    private void letOthersCall(@Nullable Sent first) {
+        Sent oldest = owed.peek();
+        if (oldest != null && !oldest.equals(first)) {
             Thread.yield();
         }
     }
 
     private void readAnswer(RespReader in) throws IOException {
         int kind = in.peek();
-        lastAnswerNanos = System.nanoTime(); // before the caller can send the next command
+        lastHeard = Heard.now(/* isAnswer= */ true); // before the caller can send again
         if (kind == '>') {
             in.skip();
             return;
         }
-        Call<?> call = owed.peek();
-        if (call == null) {
+        Sent sent = owed.peek();
+        if (sent == null) {
             throw new ProtocolException("the server answers what nobody has asked");
         }
+        Call<?> call = sent.call();
         String first = call.readFirst(in);
         if (in.peek() == '-') {
             String last = in.error();
             String refusal = first == null ? withoutAbort(last) : first;
-            if (owed.remove(call)) { // otherwise the connection has ended, and the call was moved
+            if (owed.remove(sent)) { // otherwise the connection has ended, and the call was moved
                 session.onRefused(call, refusal);
             }
             return;
@@ -210,7 +226,7 @@ final class Pipeline {
             session.onUnreadable(call, e); // another node would not help
             throw e;
         }
-        if (owed.remove(call)) {
+        if (owed.remove(sent)) {
             session.onAnswered(call);
         }
     }
@@ -222,21 +238,19 @@ final class Pipeline {
 
     /** Closes the connection; its calls are repeated elsewhere. */
     void close(IOException reason) {
-        RespConnection open;
         synchronized (lock) {
             if (end != null) {
                 return;
             }
             end = reason;
-            open = connection;
             lock.notifyAll();
         }
-        if (open != null) {
-            open.close();
-        }
+        connection.complete(Optional.empty());
+        Optional<RespConnection> open = connection.join();
+        open.ifPresent(RespConnection::close);
         session.onEnd(reason);
-        for (Call<?> call = owed.poll(); call != null; call = owed.poll()) {
-            session.onLost(call, reason, /* wasSent= */ open != null);
+        for (Sent sent = owed.poll(); sent != null; sent = owed.poll()) {
+            session.onLost(sent.call(), reason, /* wasSent= */ open.isPresent());
         }
     }
 
@@ -246,8 +260,8 @@ final class Pipeline {
 
     /** Time for which the first command without an answer has waited. */
     long oldestNanos(long now) {
-        Call<?> oldest = owed.peek();
-        return oldest == null ? 0 : now - oldest.sentNanos;
+        Sent oldest = owed.peek();
+        return oldest == null ? 0 : now - oldest.nanos();
     }
 
     /**
@@ -256,11 +270,12 @@ final class Pipeline {
      */
     List<Call<?>> takeHeldUp() {
         List<Call<?>> heldUp = new ArrayList<>();
-        Call<?> first = owed.peek();
-        for (Call<?> call : owed) {
+        Sent first = owed.peek();
+        for (Sent sent : owed) {
+            Call<?> call = sent.call();
             if (first != null
                     && call.isAppend()
-                    && call.keyHash != first.keyHash
+                    && call.keyHash != first.call().keyHash
                     && !call.hasOvertaken) {
                 call.hasOvertaken = true;
                 call.mayBeDone = true; // a refusal of one copy says nothing of the other
@@ -272,10 +287,11 @@ final class Pipeline {
 
     /** Whether the connection has worked before and is silent now, as if it had been dropped. */
     boolean isSilent() {
-        Call<?> oldest = owed.peek();
+        Sent oldest = owed.peek();
+        Heard heard = lastHeard;
         // Idle connections are dropped without a word; amid work the node is more likely busy.
-        boolean wasIdle = oldest != null && oldest.sentNanos - lastAnswerNanos > 0;
-        return hasAnswered
+        boolean wasIdle = oldest != null && oldest.nanos() - heard.nanos() > 0;
+        return heard.isAnswer()
                 && silentNanos(System.nanoTime()) > (wasIdle ? Calls.SILENCE_NANOS : BUSY_NANOS);
     }
 
@@ -284,7 +300,8 @@ final class Pipeline {
      */
     List<Call<?>> takeUnanswered() {
         List<Call<?>> unanswered = new ArrayList<>();
-        for (Call<?> call : owed) {
+        for (Sent sent : owed) {
+            Call<?> call = sent.call();
             if (call.keyHash != Call.UNKNOWN && !call.isSentAgain) {
                 call.isSentAgain = true;
                 call.mayBeDone = true;
@@ -296,12 +313,13 @@ final class Pipeline {
 
     /** Time for which the node has owed answers without giving any. */
     long silentNanos(long now) {
-        return Math.min(oldestNanos(now), now - lastAnswerNanos);
+        return Math.min(oldestNanos(now), now - lastHeard.nanos());
     }
 
     /** Ends calls that have waited too long. Their answers are still read from the connection. */
     void expire(Calls calls, long now) {
-        for (Call<?> call : owed) {
+        for (Sent sent : owed) {
+            Call<?> call = sent.call();
             if (now - call.startedNanos > calls.patienceNanos() && !call.answer.isDone()) {
                 call.mayBeDone = true;
                 calls.giveUp(call, "no answer");

@@ -14,8 +14,8 @@ final class PlainTransactions implements Transactions {
 
     private final DataSource source;
 
-    /** Whether the last transaction failed. Then other connections may be lost, too. */
-    private volatile boolean isDoubtful;
+    /** Whether the last transaction of any thread failed. Other connections may be lost then. */
+    @Published private volatile boolean isDoubtful;
 
     PlainTransactions(DataSource source) {
         this.source = source;

@@ -197,12 +197,15 @@ public final class Processor<E> {
      * sierra_positions}, {@code sierra_selections} and {@code sierra_parked}.
      */
     public Subscription intoSql(DataSource database, SqlHandler<E> handler) {
-        return intoSql(new PlainTransactions(database), handler);
+        return intoSql(new SqlStore(database, timeLimit, name).prepared(), handler);
     }
 
     /** The same in the transactions of a framework. It may end one after the {@link #timeLimit}. */
     public Subscription intoSql(Transactions transactions, SqlHandler<E> handler) {
-        SqlStore store = new SqlStore(transactions, timeLimit, name).prepared();
+        return intoSql(new SqlStore(transactions, timeLimit, name).prepared(), handler);
+    }
+
+    private Subscription intoSql(SqlStore store, SqlHandler<E> handler) {
         return start(
                 store,
                 new SqlWorker<>(

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.PartitionKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,8 +63,12 @@ record Range(@Nullable String stream, @Nullable PartitionKey key, int partition)
         return isStream() || key == null || Append.keyOf(event.stream()).equals(key);
     }
 
-    /** The partition that has these events. */
-    int partitionIn(SierraClient client) {
-        return key == null ? partition : key.hash() % client.partitions();
+    /**
+     * The partition that has these events.
+     *
+     * @param partitionOf tells that of a key
+     */
+    int partitionIn(ToIntFunction<PartitionKey> partitionOf) {
+        return key == null ? partition : partitionOf.applyAsInt(key);
     }
 }

@@ -2,10 +2,9 @@ package io.sierra.client;
 
 import io.sierra.client.resp.RespConnection;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
-import java.util.stream.Stream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +22,19 @@ final class Session {
     /** Time of the last question for a sign of life; for the timer's thread. */
     private long askedNanos = System.nanoTime() - Calls.SILENCE_NANOS;
 
-    // Guarded by this.
+    /** Whether its connections are silent, and get no more calls. Written by the timer's thread. */
+    @Published private volatile boolean isLeft;
+
+    /** Completes with the reason for closing, which closes each connection. */
+    private final CompletableFuture<IOException> end = new CompletableFuture<>();
+
+    private final List<Pipeline> pipelines = new CopyOnWriteArrayList<>();
+
+    // Guarded by this: callers choose on their own threads, as an owner would cost a hand-over.
     private @Nullable Pipeline reads;
     private final @Nullable Pipeline[] appends = new @Nullable Pipeline[APPEND_CONNECTIONS];
     private final int[] pipelineOf; // connection by partition, while appends are under way
     private final int[] underWay; // appends by partition
-    private boolean isClosed;
-    private boolean isLeft;
 
     Session(NodeAddress node, Calls calls, int partitions) {
         this.node = node;
@@ -39,15 +44,12 @@ final class Session {
     }
 
     /**
-     * Chooses the connection for a call; no other method does.
+     * Sends a call over one of the connections.
      *
      * @param patienceNanos longest time to wait while the node accepts no more commands
      */
     void send(Call<?> call, long patienceNanos) {
-        Pipeline chosen;
-        synchronized (this) {
-            chosen = isClosed ? null : call.isAppend() ? forAppend(partitionOf(call)) : forReads();
-        }
+        Pipeline chosen = choose(call, /* overtakes= */ false);
         if (chosen == null) {
             onLost(call, new IOException("the client went to another node"), /* wasSent= */ false);
         } else {
@@ -57,36 +59,55 @@ final class Session {
 
     /** Whether appends of a key's partition are under way, and further ones can follow them. */
     synchronized boolean isUsedFor(int keyHash) {
-        return !isClosed && !isLeft && underWay[keyHash % underWay.length] > 0;
+        return !isClosed() && !isLeft && underWay[keyHash % underWay.length] > 0;
     }
 
-    synchronized boolean isClosed() {
-        return isClosed;
+    boolean isClosed() {
+        return end.isDone();
     }
 
     private int partitionOf(Call<?> call) {
         return call.keyHash % underWay.length;
     }
 
-    private Pipeline forReads() {
-        if (reads == null) {
-            reads = new Pipeline(this, "sierra-client-reads");
+    /**
+     * Chooses the connection for a call; null if the session is closed. A partition stays on one
+     * while its appends are under way, so that they keep their order.
+     *
+     * @param overtakes whether the partition leaves its connection nevertheless
+     */
+    private synchronized @Nullable Pipeline choose(Call<?> call, boolean overtakes) {
+        if (isClosed()) {
+            return null;
         }
-        return reads;
-    }
-
-    /** Keeps a partition on one connection while appends are under way, so in their order. */
-    private Pipeline forAppend(int partition) {
-        if (underWay[partition]++ == 0) {
+        if (!call.isAppend()) {
+            return forReads();
+        }
+        int partition = partitionOf(call);
+        if (underWay[partition]++ == 0 || overtakes) {
             pipelineOf[partition] = leastOverdue();
         }
         return pipeline(pipelineOf[partition]);
     }
 
+    private Pipeline forReads() {
+        if (reads == null) {
+            reads = begin("sierra-client-reads");
+        }
+        return reads;
+    }
+
+    private Pipeline begin(String name) {
+        Pipeline pipeline = new Pipeline(this, name);
+        pipelines.add(pipeline);
+        var unused = end.thenAccept(pipeline::close);
+        return pipeline;
+    }
+
     private Pipeline pipeline(int index) {
         Pipeline known = appends[index];
         if (known == null) {
-            known = new Pipeline(this, "sierra-client-appends-" + index);
+            known = begin("sierra-client-appends-" + index);
             appends[index] = known;
         }
         return known;
@@ -98,7 +119,7 @@ final class Session {
      */
     void overtake() {
         long now = System.nanoTime();
-        for (Pipeline pipeline : pipelines()) {
+        for (Pipeline pipeline : pipelines) {
             if (pipeline.oldestNanos(now) > OVERDUE_NANOS) {
                 pipeline.takeHeldUp().forEach(this::sendOverAnother);
             }
@@ -112,32 +133,23 @@ final class Session {
      * @return false if none is
      */
     boolean leaveIfSilent() {
-        boolean isSilent = pipelines().stream().anyMatch(Pipeline::isSilent);
-        synchronized (this) {
-            isLeft |= isSilent;
+        boolean isSilent = pipelines.stream().anyMatch(Pipeline::isSilent);
+        if (isSilent) {
+            isLeft = true;
         }
         return isSilent;
     }
 
     /** Calls to be sent over new connections. */
     List<Call<?>> takeUnanswered() {
-        return pipelines().stream()
-                .flatMap(pipeline -> pipeline.takeUnanswered().stream())
-                .toList();
+        return pipelines.stream().flatMap(pipeline -> pipeline.takeUnanswered().stream()).toList();
     }
 
     private void sendOverAnother(Call<?> call) {
-        Pipeline other;
-        synchronized (this) {
-            if (isClosed) {
-                return;
-            }
-            int partition = partitionOf(call);
-            underWay[partition]++;
-            pipelineOf[partition] = leastOverdue();
-            other = pipeline(pipelineOf[partition]);
+        Pipeline other = choose(call, /* overtakes= */ true);
+        if (other != null) {
+            other.send(call, /* patienceNanos= */ 0);
         }
-        other.send(call, /* patienceNanos= */ 0);
     }
 
     private int leastOverdue() {
@@ -193,31 +205,17 @@ final class Session {
     }
 
     void close(IOException reason) {
-        List<Pipeline> open;
-        synchronized (this) {
-            isClosed = true;
-            open = pipelines();
-        }
-        open.forEach(pipeline -> pipeline.close(reason));
-    }
-
-    private synchronized List<Pipeline> pipelines() {
-        return Stream.concat(Stream.ofNullable(reads), Arrays.stream(appends))
-                .filter(Objects::nonNull)
-                .toList();
+        end.complete(reason);
     }
 
     boolean isIdle() {
-        return pipelines().stream().allMatch(Pipeline::isIdle);
+        return pipelines.stream().allMatch(Pipeline::isIdle);
     }
 
     /** Longest time for which a connection has owed answers without getting any. */
     long silentNanos() {
         long now = System.nanoTime();
-        return pipelines().stream()
-                .mapToLong(pipeline -> pipeline.silentNanos(now))
-                .max()
-                .orElse(0);
+        return pipelines.stream().mapToLong(pipeline -> pipeline.silentNanos(now)).max().orElse(0);
     }
 
     /** Whether the node is to be asked for a sign of life, which is then taken for done. */
@@ -231,6 +229,6 @@ final class Session {
 
     void expire() {
         long now = System.nanoTime();
-        pipelines().forEach(pipeline -> pipeline.expire(calls, now));
+        pipelines.forEach(pipeline -> pipeline.expire(calls, now));
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.client;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.PartitionKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -151,7 +152,11 @@ public final class SierraClient implements AutoCloseable {
 
     /** The partition of a stream, or of all streams with a tag such as <code>{shop}</code>. */
     public int partitionOf(String stream) {
-        return Append.keyOf(stream).hash() % partitions();
+        return partitionOf(Append.keyOf(stream));
+    }
+
+    int partitionOf(PartitionKey key) {
+        return key.hash() % partitions();
     }
 
     boolean hasConnected() {

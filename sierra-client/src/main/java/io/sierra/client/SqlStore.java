@@ -16,21 +16,23 @@ import javax.sql.DataSource;
 final class SqlStore implements ProcessorStore {
     private static final String WHERE = " WHERE processor = ? AND partition_id = ?";
 
+    private static final Table[] TABLES = {
+        Table.SIERRA_POSITIONS, Table.SIERRA_PARKED, Table.SIERRA_SELECTIONS
+    };
+
     private final Database database;
     private final String processor;
 
     SqlStore(DataSource database, Duration timeLimit, String processor) {
-        this(new PlainTransactions(database), timeLimit, processor);
+        this(new Database(database, timeLimit, TABLES), processor);
     }
 
     SqlStore(Transactions transactions, Duration timeLimit, String processor) {
-        this.database =
-                new Database(
-                        transactions,
-                        timeLimit,
-                        Table.SIERRA_POSITIONS,
-                        Table.SIERRA_PARKED,
-                        Table.SIERRA_SELECTIONS);
+        this(new Database(transactions, timeLimit, TABLES), processor);
+    }
+
+    private SqlStore(Database database, String processor) {
+        this.database = database;
         this.processor = processor;
     }
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Nodes to which the last attempt to connect has failed, and why. Tells in the log when no node is
@@ -18,43 +19,49 @@ final class Unreachable {
 
     private final int nodes;
 
-    // Guarded by this.
-    private final Map<NodeAddress, IOException> reasons = new LinkedHashMap<>();
-    private boolean isStoreLost;
+    /** Never changed, but replaced by {@link #note}. */
+    @Published private volatile Map<NodeAddress, IOException> reasons = Map.of();
 
     Unreachable(List<NodeAddress> nodes) {
         this.nodes = Set.copyOf(nodes).size();
     }
 
-    synchronized void onFailed(NodeAddress node, IOException reason) {
-        reasons.put(node, reason);
-        if (!isStoreLost && reasons.size() == nodes) {
-            isStoreLost = true;
-            LOG.log(Level.WARNING, "no node answers: {0}", this);
-        }
+    void onFailed(NodeAddress node, IOException reason) {
+        note(node, reason);
     }
 
-    synchronized void onOpened(NodeAddress node) {
-        reasons.remove(node);
-        if (isStoreLost) {
-            isStoreLost = false;
+    void onOpened(NodeAddress node) {
+        note(node, /* reason= */ null);
+    }
+
+    /** Takes one result at a time: each thread that connects has to see its own at once. */
+    private synchronized void note(NodeAddress node, @Nullable IOException reason) {
+        boolean wasStoreLost = reasons.size() == nodes;
+        Map<NodeAddress, IOException> next = new LinkedHashMap<>(reasons);
+        next.compute(node, (same, before) -> reason);
+        reasons = next;
+        boolean isStoreLost = next.size() == nodes;
+        if (isStoreLost && !wasStoreLost) {
+            LOG.log(Level.WARNING, "no node answers: {0}", this);
+        } else if (wasStoreLost && !isStoreLost) {
             LOG.log(Level.INFO, "the store answers again, at {0}", node);
         }
     }
 
-    synchronized boolean contains(NodeAddress node) {
+    boolean contains(NodeAddress node) {
         return reasons.containsKey(node);
     }
 
     /** Whether every node refuses the login, so that another attempt would end in the same way. */
-    synchronized boolean isLoginRefused() {
-        return reasons.size() == nodes
-                && reasons.values().stream().allMatch(LoginRefusedException.class::isInstance);
+    boolean isLoginRefused() {
+        Map<NodeAddress, IOException> known = reasons;
+        return known.size() == nodes
+                && known.values().stream().allMatch(LoginRefusedException.class::isInstance);
     }
 
     /** The nodes with their reasons; empty if all can be reached. */
     @Override
-    public synchronized String toString() {
+    public String toString() {
         return reasons.entrySet().stream()
                 .map(reason -> reason.getKey() + ": " + reason.getValue().getMessage())
                 .collect(Collectors.joining("; "));
