@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +98,8 @@ final class MemoryConnection {
             }
             case "EERASE" -> erase(words, out);
             case "EERASED" -> {
-                long waiting = store.waitingErasures(words.hasNext() ? words.next("stream") : null);
+                String stream = words.hasNext() ? words.next("stream") : null;
+                long waiting = store.ask(() -> store.waitingErasures(stream));
                 out.array(1).map(5).simple("node").number(0).simple("waiting").number(waiting);
                 out.simple("segments_left").number(0).simple("oldest").nothing();
                 out.simple("waits_for").bulk("");
@@ -111,7 +113,11 @@ final class MemoryConnection {
                 feed.acknowledge(words.number("cursor"));
                 out.simple("OK");
             }
-            default -> reads.answer(command, words, out);
+            default ->
+                    store.ask(() -> {
+                        reads.answer(command, words, out);
+                        return out;
+                    });
         }
     }
 
@@ -170,7 +176,9 @@ final class MemoryConnection {
         if (MemoryErasure.OWN_STREAMS.contains(stream)) {
             throw new Refusal("INVALIDARG stream " + stream + " is the server's own");
         }
-        MemoryErasure erasure = store.erase(stream, key, first, last, id);
+        MemoryErasure erasure =
+                store.ask(() -> Optional.ofNullable(store.erase(stream, key, first, last, id)))
+                        .orElse(null);
         out.map(erasure == null ? 2 : 7).simple("stream_id").bulk(stream);
         if (erasure == null) {
             out.simple("events").number(0);

@@ -6,11 +6,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the events of one subscription. */
+/**
+ * Sends the events of one subscription. The store's thread owns how far it has come; a thread of
+ * its own asks for what is to be sent, and waits for the client to take it.
+ */
 final class MemoryFeed {
     private static final long SUBSCRIBED_WINDOW = 1000;
 
@@ -34,9 +42,18 @@ final class MemoryFeed {
     private boolean tellsCaughtUp;
     private String prefix = "";
     private List<String> names = List.of();
-    private volatile long acknowledged = -1;
-    private volatile boolean hasEnded;
+    private long acknowledged = -1;
+    private boolean hasEnded;
     private long cursor;
+
+    /**
+     * A step of the subscription.
+     *
+     * @param pushes of the events that are selected
+     * @param hasMoved whether there were events, selected or not
+     * @param news completes when the next event is stored
+     */
+    private record Step(List<RespWriter> pushes, boolean hasMoved, Future<Void> news) {}
 
     private MemoryFeed(
             MemoryStore store,
@@ -117,11 +134,11 @@ final class MemoryFeed {
     }
 
     void acknowledge(long upTo) {
-        acknowledged = Math.max(acknowledged, upTo);
+        store.tell(() -> acknowledged = Math.max(acknowledged, upTo));
     }
 
     void end() {
-        hasEnded = true;
+        store.tell(() -> hasEnded = true);
     }
 
     void start() {
@@ -134,8 +151,11 @@ final class MemoryFeed {
         try {
             boolean isNews = true;
             long lastNanos = System.nanoTime();
-            while (!hasEnded) {
-                boolean hasSent = sendNews();
+            for (Step step = nextStep(); step != null; step = nextStep()) {
+                for (RespWriter push : step.pushes()) {
+                    client.send(push);
+                }
+                boolean hasSent = step.hasMoved();
                 isNews |= hasSent;
                 long now = System.nanoTime();
                 if (isNews && !hasSent && tellsCaughtUp) {
@@ -147,37 +167,50 @@ final class MemoryFeed {
                     lastNanos = now;
                 }
                 if (!hasSent) {
-                    store.awaitNews(10);
+                    await(step.news());
                 }
             }
-        } catch (IOException | InterruptedException e) {
+        } catch (IOException | InterruptedException | Refusal e) {
             // The client is gone.
         }
     }
 
-    private boolean sendNews() throws IOException {
-        boolean hasSent = false;
+    private static void await(Future<Void> news) throws InterruptedException {
+        try {
+            news.get(10, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException | ExecutionException e) {
+            // A heartbeat may be due, or the window has room again.
+        }
+    }
+
+    /** Null after the end. */
+    private @Nullable Step nextStep() throws Refusal {
+        return store.ask(() -> hasEnded ? Optional.<Step>empty() : Optional.of(step()))
+                .orElse(null);
+    }
+
+    private Step step() {
+        List<RespWriter> pushes = new ArrayList<>();
+        boolean hasMoved = false;
         for (int i = 0; i < next.length; i++) {
             for (MemoryEvent event = at(i); event != null && hasRoom(); event = at(i)) {
                 next[i]++;
-                hasSent = true;
+                hasMoved = true;
                 if (event.stream().startsWith(prefix)
                         && (names.isEmpty() || names.contains(event.name()))) {
                     RespWriter push = new RespWriter().push(4).bulk("message").simple(id);
                     event.writeTo(push.number(cursor++));
-                    client.send(push);
+                    pushes.add(push);
                 }
             }
         }
-        return hasSent;
+        return new Step(pushes, hasMoved, store.news());
     }
 
     private @Nullable MemoryEvent at(int index) {
-        if (stream == null || key == null) {
-            return store.at(partitions[index], next[index]);
-        }
-        List<MemoryEvent> events = store.stream(stream, key);
-        return next[0] < events.size() ? events.get((int) next[0]) : null;
+        return stream == null || key == null
+                ? store.at(partitions[index], next[index])
+                : store.at(stream, key, next[0]);
     }
 
     private boolean hasRoom() {

@@ -13,11 +13,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Events in memory, by the rules of the server. */
+/**
+ * Events in memory, by the rules of the server. One thread owns them: others {@link #append}, and
+ * reach all other methods by {@link #ask} or {@link #tell}.
+ */
 class MemoryStore {
     static final int PARTITIONS = 32;
 
@@ -32,6 +40,19 @@ class MemoryStore {
 
     private final Map<Place<UUID>, MemoryEvent> byId = new HashMap<>();
     private final Map<UUID, MemoryErasure> erasures = new HashMap<>();
+
+    /** The owner. Its thread ends when it is idle, so a store needs no closing. */
+    private final Executor owner =
+            new ThreadPoolExecutor(
+                    0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), MemoryStore::newThread);
+
+    private CompletableFuture<Void> news = new CompletableFuture<>();
+
+    /** Work for the owner. */
+    @FunctionalInterface
+    interface Question<T> {
+        T answer() throws Refusal;
+    }
 
     private record StreamKey(String stream, PartitionKey key) {}
 
@@ -72,6 +93,37 @@ class MemoryStore {
         }
     }
 
+    private static Thread newThread(Runnable task) {
+        Thread thread = new Thread(task, "sierra-test-events");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Has the owner do something, after all that it was told before. */
+    void tell(Runnable message) {
+        owner.execute(message);
+    }
+
+    /** Waits for an answer of the owner. */
+    <T> T ask(Question<T> question) throws Refusal {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        tell(() -> {
+            try {
+                answer.complete(question.answer());
+            } catch (Throwable e) { // the caller's to handle
+                answer.completeExceptionally(e);
+            }
+        });
+        try {
+            return answer.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof Refusal refusal) {
+                throw refusal;
+            }
+            throw e;
+        }
+    }
+
     /** The key of a stream. If the stream has a tag, {@code named} must agree with it. */
     static PartitionKey keyOf(String stream, @Nullable PartitionKey named) throws Refusal {
         try {
@@ -93,10 +145,10 @@ class MemoryStore {
     /** Stores all events or none. Events with the same ids and content get the first answer. */
     List<MemoryEvent> append(PartitionKey key, List<Check> checks, List<NewEvent> events)
             throws Refusal {
-        return appendAlone(key, checks, events);
+        return ask(() -> appendAlone(key, checks, events));
     }
 
-    private synchronized List<MemoryEvent> appendAlone(
+    private List<MemoryEvent> appendAlone(
             PartitionKey key, List<Check> checks, List<NewEvent> events) throws Refusal {
         List<MemoryEvent> known = new ArrayList<>();
         for (NewEvent event : events) {
@@ -123,7 +175,7 @@ class MemoryStore {
         for (NewEvent event : events) {
             known.add(store(key, event, transaction, now));
         }
-        notifyAll();
+        announceNews();
         return known;
     }
 
@@ -197,7 +249,7 @@ class MemoryStore {
      *
      * @return null if there are none
      */
-    synchronized @Nullable MemoryErasure erase(
+    @Nullable MemoryErasure erase(
             String stream, PartitionKey key, long firstVersion, long lastVersion, UUID id)
             throws Refusal {
         MemoryErasure earlier = erasures.get(id);
@@ -242,7 +294,7 @@ class MemoryStore {
                 store(keyOfOrders, order, UUID.randomUUID(), System.currentTimeMillis());
         MemoryErasure erasure = new MemoryErasure(stream, first.version(), last.version(), stored);
         erasures.put(id, erasure);
-        notifyAll();
+        announceNews();
         return erasure;
     }
 
@@ -258,7 +310,7 @@ class MemoryStore {
      *
      * @param stream null: all
      */
-    synchronized long waitingErasures(@Nullable String stream) {
+    long waitingErasures(@Nullable String stream) {
         long end = System.currentTimeMillis() - ERASE_MILLIS;
         return erasures.values().stream()
                 .filter(erasure -> stream == null || erasure.stream().equals(stream))
@@ -267,21 +319,21 @@ class MemoryStore {
     }
 
     /** Version of a stream's last event, or -1. */
-    synchronized long lastVersion(String stream, PartitionKey key) {
+    long lastVersion(String stream, PartitionKey key) {
         return stream(stream, key).size() - 1L;
     }
 
     /** Sequence of a partition's last event, or -1. */
-    synchronized long lastSequence(int partition) {
+    long lastSequence(int partition) {
         return partitions.get(partition).size() - 1L;
     }
 
-    synchronized List<MemoryEvent> partition(int partition) {
+    List<MemoryEvent> partition(int partition) {
         return List.copyOf(partitions.get(partition));
     }
 
     /** Streams by the beginning of their names, each with its events. */
-    synchronized List<List<MemoryEvent>> streams(String prefix) {
+    List<List<MemoryEvent>> streams(String prefix) {
         return streams.values().stream()
                 .filter(stream -> stream.get(0).stream().startsWith(prefix))
                 .map(List::copyOf)
@@ -289,7 +341,7 @@ class MemoryStore {
     }
 
     /** Finds an event, first in the partition that its id names. */
-    synchronized @Nullable MemoryEvent find(UUID id) {
+    @Nullable MemoryEvent find(UUID id) {
         int named = EventId.of(id).hash() % PARTITIONS;
         return IntStream.range(0, PARTITIONS)
                 .mapToObj(i -> byId.get(new Place<>((named + i) % PARTITIONS, id)))
@@ -298,18 +350,29 @@ class MemoryStore {
                 .orElse(null);
     }
 
-    synchronized List<MemoryEvent> stream(String stream, PartitionKey key) {
+    List<MemoryEvent> stream(String stream, PartitionKey key) {
         return List.copyOf(streams.getOrDefault(new StreamKey(stream, key), List.of()));
     }
 
+    /** The event at a version; null if there is none yet. */
+    @Nullable MemoryEvent at(String stream, PartitionKey key, long version) {
+        List<MemoryEvent> events = streams.getOrDefault(new StreamKey(stream, key), List.of());
+        return version < events.size() ? events.get((int) version) : null;
+    }
+
     /** The event at a sequence; null if there is none yet. */
-    synchronized @Nullable MemoryEvent at(int partition, long sequence) {
+    @Nullable MemoryEvent at(int partition, long sequence) {
         List<MemoryEvent> events = partitions.get(partition);
         return sequence < events.size() ? events.get((int) sequence) : null;
     }
 
-    /** Waits until an event is stored, or until the time is up. */
-    synchronized void awaitNews(long millis) throws InterruptedException {
-        TimeUnit.MILLISECONDS.timedWait(this, millis);
+    /** Completes when the next event is stored. */
+    CompletableFuture<Void> news() {
+        return news;
+    }
+
+    private void announceNews() {
+        news.complete(null);
+        news = new CompletableFuture<>();
     }
 }
