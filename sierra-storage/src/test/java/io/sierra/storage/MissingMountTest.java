@@ -3,7 +3,10 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
@@ -11,7 +14,9 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,16 +28,21 @@ final class MissingMountTest {
     private static final StoreOptions OPTIONS =
             StoreOptions.defaults()
                     .withPartitioning(1, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
+                    .withEraseDelayMillis(0);
     private static final int EVENTS = 100;
 
     @TempDir private Path home;
     private SteppedBackground background = new SteppedBackground(2);
 
     private EventStore open() throws IOException {
+        return open(home.resolve("store"));
+    }
+
+    private EventStore open(Path directory) throws IOException {
         background = new SteppedBackground(2);
         return EventStore.open(
-                FileDevice.open(home.resolve("store")),
+                FileDevice.open(directory),
                 OPTIONS,
                 SegmentLengths.DEFAULT,
                 background,
@@ -90,6 +100,46 @@ final class MissingMountTest {
             background.settle(100);
 
             assertThat(StoreOnDisk.payloads(store, 0)).hasSize(EVENTS);
+        }
+    }
+
+    @Test
+    void erasure_inACopyOfTheStore_leavesTheArchivedFilesOfTheOriginal() throws IOException {
+        mount();
+        Files.createFile(home.resolve("mount").resolve(Archiver.MARKER));
+        Path original = home.resolve("store");
+        try (EventStore store = open()) {
+            while (store.bucket(0).status().segments() < 4) {
+                store.append(NewEvents.event("客户", "y".repeat(2_000)));
+            }
+            background.settle(100);
+            ArchiveOptions options =
+                    new ArchiveOptions(home.resolve("mount").toString(), Duration.ZERO);
+            new Archiver(store, FileDevice.open(original), options, InstantSource.system())
+                    .moveWhatIsDue();
+            assertThat(store.bucket(0).archive().segments()).isEqualTo(3);
+        }
+        Path copy = home.resolve("copy");
+        try (Stream<Path> files = Files.walk(original)) {
+            for (Path file : files.toList()) {
+                Files.copy(
+                        file, copy.resolve(original.relativize(file)), LinkOption.NOFOLLOW_LINKS);
+            }
+        }
+
+        try (EventStore store = open(copy)) {
+            store.erase(StreamId.of("客户"), 0, Long.MAX_VALUE);
+            while (store.eraseStatus(null).waiting() > 0) {
+                assertThat(store.eraseStatus(null).problem()).isNull();
+                store.bucket(0).requireInPlace();
+                background.settle(100);
+            }
+        }
+
+        try (EventStore store = open()) {
+            assertThat(StoreOnDisk.payloads(store, 0))
+                    .hasSizeGreaterThan(EVENTS)
+                    .doesNotContain("");
         }
     }
 

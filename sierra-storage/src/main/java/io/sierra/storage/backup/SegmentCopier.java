@@ -124,12 +124,12 @@ public final class SegmentCopier {
     }
 
     /**
-     * Damages of a copy.
+     * Damages of a segment, or of a copy of it.
      *
      * @param name of the file that it is a copy of, for people
      * @param lengthBytes exclusive end of the frames
      */
-    static List<String> verify(
+    public static List<String> verify(
             Device device, String path, SegmentId segment, String name, long lengthBytes)
             throws IOException {
         List<String> damages = new ArrayList<>();

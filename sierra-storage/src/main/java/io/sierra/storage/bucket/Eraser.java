@@ -50,6 +50,7 @@ import org.slf4j.LoggerFactory;
  * step                                         after a crash
  * the new file is written and read again       a start deletes it
  * it takes the name of the old one             one of them is there, both are whole
+ * a copy in the archive is deleted             its note is there, see {@link BucketArchive}
  * erased.json notes the erasures               they are gone through again
  * </pre>
  *
@@ -83,6 +84,7 @@ final class Eraser implements AutoCloseable {
     private final int bucketId;
     private final BucketFiles files;
     private final BucketIndex index;
+    private final BucketArchive archive;
 
     /** Erasures that readers follow: the confirmed ones, and after a start all in the logs. */
     private final Erasures hidden;
@@ -143,12 +145,14 @@ final class Eraser implements AutoCloseable {
             int bucketId,
             BucketFiles files,
             BucketIndex index,
+            BucketArchive archive,
             Erasures hidden,
             Erasures confirmed,
             IntFunction<@Nullable String> damage) {
         this.bucketId = bucketId;
         this.files = files;
         this.index = index;
+        this.archive = archive;
         this.hidden = hidden;
         this.confirmed = confirmed;
         this.damage = damage;
@@ -371,7 +375,11 @@ final class Eraser implements AutoCloseable {
                 segmentToEnd = next;
                 return false; // the bucket's thread ends it
             }
-            boolean isChanged = erase(next);
+            boolean isChanged;
+            try (BucketArchive.Hold _ = archive.hold(next, task::isClosed)) {
+                isChanged = erase(next);
+                archive.afterErasing(files.segment(bucketId, next), task::isClosed);
+            }
             segments.remove(next); // not after a failure, such as a full disk
             segmentsLeft = segments.size();
             if (isChanged) {
@@ -459,6 +467,7 @@ final class Eraser implements AutoCloseable {
             boolean isNeeded = eraser.isNeeded(open(segment), end.dataEnd());
             if (isNeeded) {
                 write(eraser, segment, end.dataEnd());
+                ArchiveNotes.beforeReplacing(files.device(), segment);
                 files.device().rename(temporaryPath, segment.dataFile());
             }
             // Always: an attempt before this one may have got no further than the new name.

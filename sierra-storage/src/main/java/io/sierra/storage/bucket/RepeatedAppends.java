@@ -128,7 +128,7 @@ final class RepeatedAppends {
         int partitionId = transaction.partitionId();
         BucketReader.Wanted wanted = (partition, _) -> partition == partitionId;
         return MappedPages.read(() -> {
-            try (FrameCursor cursor = reader.cursor()) {
+            try (FrameCursor cursor = reader.cursorOfWriter()) {
                 boolean found = reader.find(id, hint, wanted, cursor);
                 return found ? answerFromLog(transaction, cursor) : null;
             }

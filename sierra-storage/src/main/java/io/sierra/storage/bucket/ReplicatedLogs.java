@@ -58,12 +58,13 @@ public final class ReplicatedLogs implements AutoCloseable {
             BucketWriter writer,
             Collection<PartitionLog> staged,
             Erasures hidden,
-            Erasures confirmed) {
+            Erasures confirmed,
+            ArchiveReads archive) {
         this.bucketId = bucketId;
         this.logs = logs;
         this.writer = writer;
         this.staged = staged;
-        this.stored = new StoredEntries(bucketId, files);
+        this.stored = new StoredEntries(bucketId, files, archive);
         this.features = files.features();
         this.hidden = hidden;
         this.confirmed = confirmed;

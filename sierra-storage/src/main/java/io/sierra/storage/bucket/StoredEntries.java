@@ -1,12 +1,14 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +39,7 @@ final class StoredEntries implements AutoCloseable {
 
     private final int bucketId;
     private final BucketFiles files;
+    private final ArchiveReads archive;
     private final long stepBytes;
 
     /** Segments by number, the most recently used at the end. */
@@ -45,7 +48,17 @@ final class StoredEntries implements AutoCloseable {
 
     private @Nullable SegmentEntries searched;
 
-    StoredEntries(int bucketId, BucketFiles files) {
+    /** Pass over an archived segment, on another thread; null if there is none. */
+    private @Nullable Fetch fetch;
+
+    /** Whether the log has said that the archive is away. */
+    private boolean hasWarned;
+
+    private record Fetch(
+            int partitionId, long logIndex, CompletableFuture<SegmentEntries> result) {}
+
+    StoredEntries(int bucketId, BucketFiles files, ArchiveReads archive) {
+        this.archive = archive;
         this.bucketId = bucketId;
         this.files = files;
         this.stepBytes = Math.min(MAX_STEP_BYTES, files.segmentSizeBytes() / MIN_STEPS);
@@ -62,6 +75,9 @@ final class StoredEntries implements AutoCloseable {
                 if (searched != null) {
                     return false;
                 }
+                if (mayBeArchived(partitionId, logIndex)) {
+                    return isFetched(partitionId, logIndex);
+                }
                 segment = findSegmentWith(partitionId, logIndex, lastSegment);
             }
             if (segment.isNear(endOf(segment, writtenEnd), stepBytes)) {
@@ -72,6 +88,61 @@ final class StoredEntries implements AutoCloseable {
         } catch (IOException e) {
             LOG.debug("entry {} of partition {} is not found", logIndex, partitionId, e);
             return true;
+        }
+    }
+
+    private boolean mayBeArchived(int partitionId, long logIndex) throws IOException {
+        int end = archive.end();
+        return end > 0 && logIndex < SegmentEntries.firstIndex(files, bucketId, end, partitionId);
+    }
+
+    /**
+     * Has another thread make the pass. The caller asks again, for as long as the archive is away.
+     */
+    private boolean isFetched(int partitionId, long logIndex) throws IOException {
+        Fetch last = fetch;
+        if (last == null) {
+            int end = archive.end();
+            fetch =
+                    new Fetch(
+                            partitionId,
+                            logIndex,
+                            archive.submit(() -> readArchived(partitionId, logIndex, end)));
+            return false;
+        }
+        if (!last.result.isDone()) {
+            return false;
+        }
+        fetch = null;
+        boolean isForThis = last.partitionId == partitionId && last.logIndex == logIndex;
+        if (last.result.isCompletedExceptionally()) {
+            if (!(last.result.exceptionNow() instanceof UnreachableException away)) {
+                return isForThis; // the read tells why
+            }
+            if (!hasWarned) {
+                LOG.warn("bucket {}: a replica waits for entries: {}", bucketId, away.getMessage());
+            }
+            hasWarned = true;
+            return false;
+        }
+        hasWarned = false;
+        SegmentEntries segment = last.result.resultNow();
+        add(segment);
+        readUpTo(segment, Long.MAX_VALUE); // reads nothing, and makes room for it
+        return isForThis || segment.has(partitionId, logIndex);
+    }
+
+    /** Uses nothing of the bucket's thread. */
+    private SegmentEntries readArchived(int partitionId, long logIndex, int end)
+            throws IOException {
+        int number = numberOfSegmentWith(partitionId, logIndex, 0, end - 1);
+        SegmentEntries segment = new SegmentEntries(files, bucketId, number, /* isSealed= */ true);
+        try {
+            segment.readUpTo(Long.MAX_VALUE);
+            return segment;
+        } catch (IOException e) {
+            segment.close();
+            throw e;
         }
     }
 
@@ -151,8 +222,14 @@ final class StoredEntries implements AutoCloseable {
 
     private SegmentEntries findSegmentWith(int partitionId, long logIndex, int lastSegment)
             throws IOException {
-        int low = 0;
-        int high = lastSegment;
+        int first = mayBeArchived(partitionId, logIndex) ? 0 : archive.end();
+        return segment(numberOfSegmentWith(partitionId, logIndex, first, lastSegment), lastSegment);
+    }
+
+    private int numberOfSegmentWith(int partitionId, long logIndex, int first, int last)
+            throws IOException {
+        int low = first;
+        int high = last;
         while (low < high) { // the last one whose checkpoint is before the entry
             int middle = (low + high + 1) >>> 1;
             if (SegmentEntries.firstIndex(files, bucketId, middle, partitionId) <= logIndex) {
@@ -161,7 +238,7 @@ final class StoredEntries implements AutoCloseable {
                 high = middle - 1;
             }
         }
-        return segment(low, lastSegment);
+        return low;
     }
 
     /**
@@ -177,16 +254,22 @@ final class StoredEntries implements AutoCloseable {
         if (known != null && isCurrent(known, lastSegment)) {
             return known;
         }
-        if (known != null) {
-            forget(known); // it has ended since
-        }
+
         SegmentEntries opened =
                 new SegmentEntries(files, bucketId, number, /* isSealed= */ number < lastSegment);
-        segments.put(number, opened);
+        add(opened);
+        return opened;
+    }
+
+    private void add(SegmentEntries segment) throws IOException {
+        SegmentEntries known = segments.get(segment.number());
+        if (known != null) {
+            forget(known); // it may have ended since
+        }
+        segments.put(segment.number(), segment);
         if (segments.size() > MAX_SEGMENTS) {
             forget(segments.values().iterator().next());
         }
-        return opened;
     }
 
     private void forget(SegmentEntries segment) throws IOException {
@@ -200,9 +283,21 @@ final class StoredEntries implements AutoCloseable {
     @Override
     public void close() throws IOException {
         searched = null;
+        if (fetch != null) {
+            var _ = fetch.result.thenAccept(StoredEntries::closeUnread);
+            fetch = null;
+        }
         for (SegmentEntries segment : segments.values()) {
             segment.close();
         }
         segments.clear();
+    }
+
+    private static void closeUnread(SegmentEntries segment) {
+        try {
+            segment.close();
+        } catch (IOException e) {
+            LOG.debug("segment {} is not closed", segment.number(), e);
+        }
     }
 }

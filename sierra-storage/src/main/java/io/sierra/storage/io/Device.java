@@ -92,6 +92,32 @@ public interface Device extends AutoCloseable {
         delete(path);
     }
 
+    /** Target of a symbolic link, which is not looked at; empty if this name is no link. */
+    default Optional<String> linkTarget(String path) throws IOException {
+        return Optional.empty();
+    }
+
+    /**
+     * Creates a symbolic link; fails if the name exists. {@link #rename} and {@link #delete} act on
+     * the link itself.
+     *
+     * @param target a file of a device {@link #outside}, as that one {@linkplain #describe
+     *     describes} it
+     */
+    default void createLink(String path, String target) throws IOException {
+        throw new IOException(describe(path) + ": there are no links on this device");
+    }
+
+    /**
+     * A directory outside of the store, which is not created. It has no lock, and needs no {@link
+     * #close}.
+     *
+     * @throws UnreachableException if it is not there
+     */
+    default Device outside(String directory) throws IOException {
+        throw new UnreachableException(directory + " cannot be reached from " + describe(""));
+    }
+
     /** Makes the names in a directory durable. The store's own directory is {@code ""}. */
     void syncDirectory(String directory) throws IOException;
 

@@ -13,6 +13,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotLinkException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -231,6 +232,34 @@ public final class FileDevice implements Device {
         } catch (IOException _) {
             // nothing was written
         }
+    }
+
+    @Override
+    public Optional<String> linkTarget(String path) throws IOException {
+        Path link = resolve(path);
+        try {
+            return Files.readAttributes(link, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+                            .isSymbolicLink()
+                    ? Optional.of(link.resolveSibling(Files.readSymbolicLink(link)).toString())
+                    : Optional.empty();
+        } catch (NoSuchFileException | NotLinkException _) {
+            return Optional.empty(); // the second if it was replaced just now
+        }
+    }
+
+    @Override
+    public void createLink(String path, String target) throws IOException {
+        Files.createSymbolicLink(resolve(path), Path.of(target));
+    }
+
+    /** Keeps the name as it is given: links lead through it, wherever it leads later. */
+    @Override
+    public Device outside(String other) throws IOException {
+        Path path = Path.of(other).toAbsolutePath();
+        if (!Files.isDirectory(path)) {
+            throw new UnreachableException(path + " cannot be reached: is it mounted?");
+        }
+        return new FileDevice(path, blockSize);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.Prefetch;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappedPages;
@@ -33,6 +34,7 @@ public final class BucketReader {
     private final LongConsumer onDamagedFrame;
     private final SegmentTimes times = new SegmentTimes();
     @Published private volatile StreamLister lister = StreamLister.NONE;
+    @Published private volatile ArchivedFrames archived = ArchivedFrames.NONE;
 
     /**
      * A reader of the bucket with these indexes.
@@ -75,7 +77,31 @@ public final class BucketReader {
 
     /** A cursor over this bucket's frames. */
     public FrameCursor cursor() {
-        return new FrameCursor(files, erasures, onDamagedFrame);
+        return new FrameCursor(files, erasures, onDamagedFrame, ArchivedFrames.NONE);
+    }
+
+    /** Sets the frames that are in an archive. */
+    public void avoid(ArchivedFrames frames) {
+        archived = frames;
+    }
+
+    /** A cursor for the bucket's thread: a move fails rather than wait for an archive. */
+    public FrameCursor cursorOfWriter() {
+        return new FrameCursor(files, erasures, onDamagedFrame, archived);
+    }
+
+    /**
+     * Partition key of a stream whose last event is in an archive, without a look there.
+     *
+     * @param found place of that event
+     * @return null if the event is not archived, or only its frame tells
+     */
+    public @Nullable PartitionKey archivedKeyOf(
+            StreamId streamId, int partitionId, long lastVersion, FoundEvent found)
+            throws IOException {
+        return archived.areIn(FrameLocation.segmentNumber(found.location()))
+                ? lister.partitionKeyOf(streamId, partitionId, lastVersion)
+                : null;
     }
 
     /**
@@ -101,7 +127,8 @@ public final class BucketReader {
         try (FrameTouch frames = new FrameTouch(files, wanted.places())) {
             index.prefetch(wanted);
             for (int n = 0; n < wanted.count(); n++) {
-                if (wanted.needsFrame(n)) {
+                if (wanted.needsFrame(n)
+                        && !archived.areIn(FrameLocation.segmentNumber(wanted.location(n)))) {
                     frames.add(wanted.location(n));
                 }
             }

@@ -34,6 +34,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private final DataFiles files;
     private final Erasures erasures;
     private final LongConsumer onDamagedFrame;
+    private final ArchivedFrames archived;
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
 
@@ -60,8 +61,14 @@ public final class FrameCursor implements EventView, AutoCloseable {
      *
      * @param erasures whose events nobody gets to see, though they may be in the files
      * @param onDamagedFrame is told the {@link FrameLocation} of a frame that is not as written
+     * @param archived frames that it does not wait for
      */
-    FrameCursor(DataFiles files, Erasures erasures, LongConsumer onDamagedFrame) {
+    FrameCursor(
+            DataFiles files,
+            Erasures erasures,
+            LongConsumer onDamagedFrame,
+            ArchivedFrames archived) {
+        this.archived = archived;
         this.files = files;
         this.erasures = erasures;
         this.onDamagedFrame = onDamagedFrame;
@@ -74,6 +81,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * @throws CorruptSegmentException if the frame is not as written
      */
     public FrameReader moveTo(long location) throws IOException {
+        archived.requireAtHand(location);
         try {
             return moveTo(
                     FrameLocation.segmentNumber(location), FrameLocation.fileOffset(location));

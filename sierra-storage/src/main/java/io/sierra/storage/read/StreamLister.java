@@ -1,8 +1,11 @@
 package io.sierra.storage.read;
 
 import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import java.io.IOException;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /** Lists the streams of a bucket, and counts its events. */
 public interface StreamLister {
@@ -39,5 +42,14 @@ public interface StreamLister {
     /** Counts the streams whose names have a prefix, and their events. */
     default EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException {
         throw new IOException("events cannot be counted here");
+    }
+
+    /**
+     * Key of a stream that is listed with this last version; null if that is not known without
+     * reading events.
+     */
+    default @Nullable PartitionKey partitionKeyOf(
+            StreamId streamId, int partitionId, long lastVersion) throws IOException {
+        return null;
     }
 }

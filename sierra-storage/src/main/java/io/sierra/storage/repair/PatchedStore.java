@@ -60,6 +60,11 @@ final class PatchedStore implements Device {
     }
 
     @Override
+    public Optional<String> linkTarget(String path) throws IOException {
+        return device.linkTarget(path);
+    }
+
+    @Override
     public long usableBytes() throws IOException {
         return device.usableBytes();
     }

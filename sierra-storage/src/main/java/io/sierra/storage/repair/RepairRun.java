@@ -2,6 +2,7 @@ package io.sierra.storage.repair;
 
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.SegmentCopier;
+import io.sierra.storage.bucket.ArchiveNotes;
 import io.sierra.storage.bucket.DamageNotes;
 import io.sierra.storage.bucket.EraseNotes;
 import io.sierra.storage.bucket.Reindex;
@@ -345,6 +346,7 @@ public final class RepairRun {
                 throw new IOException(problems.getFirst());
             }
         }
+        ArchiveNotes.beforeReplacing(device, segment.id()); // the next start deletes that file
         device.rename(repaired, segment.id().dataFile());
         device.syncDirectory(directory);
         device.syncDirectory(side + "/" + directory);

@@ -4,14 +4,20 @@ import io.sierra.storage.io.Faults.Operation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /** Any device, with the {@link Faults} that a test asks for. */
 public final class FaultyDevice implements Device {
     private final Device device;
-    private final Faults faults = new Faults();
+    private final Faults faults;
 
     /** Wraps a device, faultless at first. */
     public FaultyDevice(Device device) {
+        this(device, new Faults());
+    }
+
+    private FaultyDevice(Device device, Faults faults) {
+        this.faults = faults;
         this.device = device;
     }
 
@@ -100,6 +106,25 @@ public final class FaultyDevice implements Device {
     public void delete(String path) throws IOException {
         faults.before(Operation.DELETE, path);
         device.delete(path);
+    }
+
+    @Override
+    public Optional<String> linkTarget(String path) throws IOException {
+        faults.requireRunning();
+        return device.linkTarget(path);
+    }
+
+    @Override
+    public void createLink(String path, String target) throws IOException {
+        faults.before(Operation.CREATE, path);
+        device.createLink(path, target);
+    }
+
+    /** With the same faults: one process works on both. */
+    @Override
+    public Device outside(String directory) throws IOException {
+        faults.requireRunning();
+        return new FaultyDevice(device.outside(directory), faults);
     }
 
     @Override

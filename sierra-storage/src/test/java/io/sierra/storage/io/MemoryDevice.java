@@ -2,8 +2,13 @@ package io.sierra.storage.io;
 
 import io.sierra.storage.io.MemoryNames.RegularFile;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A disk in memory that loses what was not synced.
@@ -21,6 +26,10 @@ import java.util.random.RandomGenerator;
  */
 public final class MemoryDevice implements Device {
     private final MemoryNames names;
+
+    /** Other disks by the names of their directories; a crash or a copy has none. */
+    private final Map<String, Device> mounts = new ConcurrentHashMap<>();
+
     private boolean locked;
     private volatile boolean crashed;
 
@@ -59,6 +68,11 @@ public final class MemoryDevice implements Device {
     private synchronized MemoryDevice crash(Survival survival) {
         crashed = true;
         return new MemoryDevice(names.crash(survival));
+    }
+
+    /** Lets another disk be the directory {@link #outside} with this name; null takes it away. */
+    public void mount(String directory, @Nullable Device disk) {
+        mounts.compute(directory, (_, _) -> disk);
     }
 
     /** Another disk with the same files, everything on it synced. */
@@ -124,7 +138,49 @@ public final class MemoryDevice implements Device {
     }
 
     @Override
-    public synchronized DeviceFile openForReading(String path) throws IOException {
+    public DeviceFile openForReading(String path) throws IOException {
+        String target = linkTarget(path).orElse(null);
+        if (target == null) {
+            return openOwnForReading(path);
+        }
+        try {
+            return outside(DevicePath.parent(target)).openForReading(DevicePath.name(target));
+        } catch (NoSuchFileException | UnreachableException _) {
+            throw UnreachableException.ofLink(describe(path), target);
+        }
+    }
+
+    @Override
+    public synchronized Optional<String> linkTarget(String path) throws IOException {
+        requirePower();
+        return names.get(DevicePath.check(path)) instanceof MemoryNames.Link link
+                ? Optional.of(link.target)
+                : Optional.empty();
+    }
+
+    @Override
+    public synchronized void createLink(String path, String target) throws IOException {
+        requirePower();
+        names.createLink(DevicePath.check(path), target);
+    }
+
+    @Override
+    public Device outside(String directory) throws IOException {
+        requirePower();
+        for (Map.Entry<String, Device> mount : mounts.entrySet()) {
+            if ((directory + "/").startsWith(mount.getKey() + "/")) {
+                String below =
+                        directory.substring(
+                                Math.min(directory.length(), mount.getKey().length() + 1));
+                if (mount.getValue().exists(below)) {
+                    return new MountedDirectory(mount.getValue(), below, directory);
+                }
+            }
+        }
+        throw new UnreachableException(directory + " cannot be reached: is it mounted?");
+    }
+
+    private synchronized DeviceFile openOwnForReading(String path) throws IOException {
         requirePower();
         return PackedFile.of(
                 new MemoryFile(this, describe(path), names.file(DevicePath.check(path)), false),

@@ -23,6 +23,15 @@ final class MemoryNames {
 
     record Directory() implements Node {}
 
+    /** A symbolic link; two are the same only if they are one object. */
+    static final class Link implements Node {
+        final String target;
+
+        Link(String target) {
+            this.target = target;
+        }
+    }
+
     /** A file; two are the same only if they are one object. */
     static final class RegularFile implements Node {
         final MemoryImage image;
@@ -80,6 +89,13 @@ final class MemoryNames {
         return file.image;
     }
 
+    void createLink(String path, String target) throws IOException {
+        if (seen.containsKey(path)) throw new FileAlreadyExistsException(path);
+        requireDirectory(DevicePath.parent(path));
+        requireRoom(path);
+        change(Change.of("", path, new Link(target)));
+    }
+
     void createDirectories(String path) throws IOException {
         String current = "";
         for (String part : DevicePath.parts(path)) {
@@ -97,7 +113,7 @@ final class MemoryNames {
     }
 
     void rename(String from, String to) throws IOException {
-        RegularFile file = regularFile(from);
+        Node file = seen.get(from) instanceof Link link ? link : regularFile(from);
         requireDirectory(DevicePath.parent(to));
         if (seen.get(to) instanceof Directory) throw new FileAlreadyExistsException(to);
         if (seen.get(to) instanceof RegularFile replaced && replaced != file) {
@@ -154,6 +170,7 @@ final class MemoryNames {
         durable.replaceAll((_, node) ->
                 switch (node) {
                     case Directory directory -> directory;
+                    case Link link -> link;
                     case RegularFile file -> new RegularFile(conversion.apply(file.image));
                 });
         seen.putAll(durable);

@@ -1,0 +1,344 @@
+package io.sierra.storage.archive;
+
+import io.sierra.protocol.id.OwnStreams;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.backup.SegmentCopier;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketArchive;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves the old segments of a store to its archive, oldest first, on a thread of its own: the
+ * archive may hang. {@link BucketArchive} has the steps of a move.
+ *
+ * <p>The clock decides only when a segment moves, so a wrong one loses nothing. These stay:
+ *
+ * <ul>
+ *   <li>segments with users, or with orders to erase that wait: a start reads them;
+ *   <li>damaged ones: the scrub leaves the archive out.
+ * </ul>
+ */
+public final class Archiver implements AutoCloseable {
+    /** Name of the file by which an operator tells an archive from an empty mount point. */
+    public static final String MARKER = "sierradb-archive";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
+
+    private static final Duration PAUSE = Duration.ofSeconds(10);
+
+    /** Wait at the close for an archive that does not answer. */
+    private static final Duration FAREWELL = Duration.ofSeconds(5);
+
+    private final EventStore store;
+    private final Device device;
+    private final long storeSalt;
+    private final ArchiveOptions options;
+    private final InstantSource clock;
+    private final CountDownLatch closing = new CountDownLatch(1);
+
+    /** Ends of the segments that have not moved: the header that tells may be in the archive. */
+    private final Map<SegmentId, End> ends = new HashMap<>();
+
+    /** First damage of each segment that stays for it. */
+    private final Map<SegmentId, String> damages = new LinkedHashMap<>();
+
+    private boolean wasAway;
+    private volatile ArchiveStatus status;
+    private volatile @Nullable Thread thread;
+
+    /**
+     * End of a segment.
+     *
+     * @param millis when the next one began
+     * @param fileOffset behind its last frame
+     */
+    private record End(long millis, long fileOffset) {}
+
+    private record Due(BucketStore bucket, SegmentId segment, End end, long lengthBytes) {}
+
+    /**
+     * An archiver that does nothing until {@link #start} or {@link #moveWhatIsDue}.
+     *
+     * @param device of the store
+     */
+    public Archiver(EventStore store, Device device, ArchiveOptions options, InstantSource clock)
+            throws IOException {
+        this.store = store;
+        this.device = device;
+        this.storeSalt = SegmentId.saltOf(store.meta().storeId());
+        this.options = options;
+        this.clock = clock;
+        this.status =
+                new ArchiveStatus(
+                        Objects.requireNonNullElse(options.directory(), ""), 0, 0, 0, 0, 0, "");
+    }
+
+    /** Starts the thread. To be called once. */
+    public void start() {
+        thread = Thread.ofPlatform().daemon().name("sierra-archive").start(this::moveUntilClosed);
+    }
+
+    /** How much was where at the last look. Any thread. */
+    public ArchiveStatus status() {
+        return status;
+    }
+
+    private void moveUntilClosed() {
+        try {
+            do {
+                moveWhatIsDue();
+            } while (!closing.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean isClosed() {
+        return closing.getCount() == 0;
+    }
+
+    /**
+     * Moves segments until none is due or something fails, which {@link #status} tells. For one
+     * thread.
+     */
+    public void moveWhatIsDue() {
+        String before = status.problem();
+        String problem;
+        try {
+            moveAll(openBuckets());
+            problem =
+                    damages.isEmpty()
+                            ? ""
+                            : "a damaged segment stays: " + damages.values().iterator().next();
+        } catch (IOException | RuntimeException e) {
+            problem =
+                    e.getClass() == IOException.class || e instanceof UnreachableException
+                            ? String.valueOf(e.getMessage())
+                            : e.toString();
+        }
+        if (isClosed()) {
+            return;
+        }
+        status = status.with(problem);
+        if (before.isEmpty() && !problem.isEmpty()) {
+            LOG.warn("archive: {}", problem);
+        } else if (!before.isEmpty() && problem.isEmpty()) {
+            LOG.info("the archive works again");
+        }
+    }
+
+    private List<BucketStore> openBuckets() {
+        return store.buckets().stream()
+                .filter(bucket -> bucket.state() instanceof Bucket.Open)
+                .map(Bucket::store)
+                .toList();
+    }
+
+    private void moveAll(List<BucketStore> buckets) throws IOException {
+        boolean isOn = options.directory() != null;
+        count(buckets);
+        if (isOn) {
+            buckets.forEach(bucket -> bucket.archive().moveTo(this::openArchive));
+            requireArchive(buckets);
+        }
+        List<Due> due = new ArrayList<>();
+        for (BucketStore bucket : buckets) {
+            bucket.archive().settle(this::isClosed);
+            if (isOn) {
+                addDue(bucket, due);
+            }
+        }
+        due.sort(Comparator.comparingLong(one -> one.end.millis));
+        status = status.withDue(due.size());
+        for (Due next : due) {
+            move(next);
+        }
+    }
+
+    private Device openArchive() throws IOException {
+        Device archive = device.outside(Objects.requireNonNull(options.directory()));
+        if (!archive.exists(MARKER)) {
+            throw new UnreachableException(
+                    "there is no file %s: mount the archive, or create that file if this directory is to become one"
+                            .formatted(archive.describe(MARKER)));
+        }
+        return archive;
+    }
+
+    private void requireArchive(List<BucketStore> buckets) throws IOException {
+        boolean isBack = wasAway;
+        wasAway = true;
+        var _ = openArchive();
+        wasAway = false;
+        if (isBack) {
+            buckets.forEach(bucket -> bucket.archive().forgetFiles());
+        }
+    }
+
+    /** Notes how much is where, without a look at the archive. */
+    private void count(List<BucketStore> buckets) throws IOException {
+        int archived = buckets.stream().mapToInt(bucket -> bucket.archive().segments()).sum();
+        if (archived == 0 && !status.isUsed()) {
+            return; // most stores
+        }
+        long archivedBytes = 0;
+        int local = 0;
+        long localBytes = 0;
+        for (BucketStore bucket : buckets) {
+            archivedBytes += bucket.archive().lengthBytes();
+            int segments = bucket.status().segments();
+            for (int number = 0; number < segments; number++) {
+                if (!bucket.archive().has(number)) {
+                    local++;
+                    localBytes += lengthOf(segment(bucket, number));
+                }
+            }
+        }
+        status =
+                new ArchiveStatus(
+                        status.directory(),
+                        archived,
+                        archivedBytes,
+                        local,
+                        localBytes,
+                        status.dueSegments(),
+                        status.problem());
+    }
+
+    private SegmentId segment(BucketStore bucket, int number) {
+        return new SegmentId(bucket.bucketId(), number, storeSalt);
+    }
+
+    private long lengthOf(SegmentId segment) throws IOException {
+        try (DeviceFile file = device.openForReading(segment.dataFile())) {
+            return file.stored().size();
+        } catch (NoSuchFileException _) {
+            return 0; // its partitions say so
+        }
+    }
+
+    private void addDue(BucketStore bucket, List<Due> due) throws IOException {
+        Set<Integer> withUsers =
+                bucket.segmentsOf(
+                        OwnStreams.USERS,
+                        store.partitioning().partitionOf(OwnStreams.USERS.defaultPartitionKey()));
+        EraseStatus erasures = bucket.eraseStatus(/* streamId= */ null);
+        long latestMillis =
+                Math.min(
+                        clock.millis() - options.after().toMillis(),
+                        erasures.waiting() == 0 ? Long.MAX_VALUE : erasures.oldestMillis() - 1);
+        int finished = bucket.finishedSegments();
+        for (int number = 0; number < finished; number++) {
+            SegmentId segment = segment(bucket, number);
+            if (bucket.archive().has(number)
+                    || withUsers.contains(number)
+                    || damages.containsKey(segment)) {
+                continue;
+            }
+            try {
+                End end = endOf(segment);
+                if (end.millis <= latestMillis) {
+                    due.add(new Due(bucket, segment, end, lengthOf(segment)));
+                }
+            } catch (CorruptSegmentException | NoSuchFileException e) {
+                damages.put(segment, String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    private End endOf(SegmentId segment) throws IOException {
+        End end = ends.get(segment);
+        if (end == null) {
+            try (DeviceFile file = device.openForReading(segment.next().dataFile())) {
+                SegmentHeader next = SegmentHeader.read(file, segment.next());
+                end =
+                        new End(
+                                TimeUnit.NANOSECONDS.toMillis(next.createdAtNanos()),
+                                next.previousDataEnd());
+            }
+            ends.put(segment, end);
+        }
+        return end;
+    }
+
+    private void move(Due due) throws IOException {
+        if (isClosed()) {
+            return;
+        }
+        requireRoom(openArchive(), due.lengthBytes);
+        String path = due.segment.dataFile();
+        List<String> found =
+                device.exists(path)
+                        ? SegmentCopier.verify(
+                                device,
+                                path,
+                                due.segment,
+                                device.describe(path),
+                                due.end.fileOffset)
+                        : List.of(device.describe(path) + " is missing");
+        if (!found.isEmpty()) {
+            damages.put(due.segment, found.getFirst());
+            status = status.withDue(status.dueSegments() - 1);
+            return;
+        }
+        due.bucket.archive().move(due.segment.segmentNumber(), this::isClosed);
+        ends.remove(due.segment);
+        status = status.afterMove(due.lengthBytes);
+        LOG.info(
+                "segment {} of bucket {} is in the archive",
+                due.segment.segmentNumber(),
+                due.segment.bucketId());
+    }
+
+    private static void requireRoom(Device archive, long lengthBytes) throws IOException {
+        long usable;
+        try {
+            usable = archive.usableBytes();
+        } catch (IOException _) {
+            return; // not every mount tells; a write will
+        }
+        if (usable < lengthBytes) {
+            throw new IOException(
+                    "%s is full: the next segment needs %,d bytes and %,d are left"
+                            .formatted(archive.describe(""), lengthBytes, usable));
+        }
+    }
+
+    /** Gives up the move that is under way. To be called before the store is closed. */
+    @Override
+    public void close() {
+        closing.countDown();
+        Thread running = thread;
+        try {
+            if (running != null && !running.join(FAREWELL)) {
+                LOG.warn("the archive does not answer; the next start goes on with it");
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

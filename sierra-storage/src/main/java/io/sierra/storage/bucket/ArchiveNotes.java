@@ -1,0 +1,100 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Notes of files in an archive that may have no link: one is being written, or its link is being
+ * replaced. Only a noted file is ever deleted there. Each note is a file in {@code
+ * buckets/N/archiving}, named after the segment, that holds the target.
+ */
+public final class ArchiveNotes {
+    private static final String SUFFIX = ".note";
+
+    private ArchiveNotes() {}
+
+    private static String directoryOf(int bucketId) {
+        return SegmentId.bucketDirectory(bucketId) + "/archiving";
+    }
+
+    private static String prefixOf(SegmentId segment) {
+        return segment.segmentNumber() + "-";
+    }
+
+    private static String pathOf(SegmentId segment, ArchivedFile file) {
+        return "%s/%s%08x%s"
+                .formatted(
+                        directoryOf(segment.bucketId()),
+                        prefixOf(segment),
+                        file.target().hashCode(),
+                        SUFFIX);
+    }
+
+    /**
+     * Notes the archived file of a segment, if it has one. To be called before the link is
+     * replaced.
+     */
+    public static void beforeReplacing(Device device, SegmentId segment) throws IOException {
+        Optional<String> target = device.linkTarget(segment.dataFile());
+        if (target.isPresent()) {
+            add(device, segment, new ArchivedFile(target.get()));
+        }
+    }
+
+    static void add(Device device, SegmentId segment, ArchivedFile file) throws IOException {
+        device.createDirectories(directoryOf(segment.bucketId()));
+        AtomicFile.write(
+                device, pathOf(segment, file), file.target().getBytes(StandardCharsets.UTF_8));
+    }
+
+    static void remove(Device device, SegmentId segment, ArchivedFile file) throws IOException {
+        device.delete(pathOf(segment, file));
+        device.syncDirectory(directoryOf(segment.bucketId()));
+    }
+
+    /** Noted files of a segment. */
+    static List<ArchivedFile> of(Device device, SegmentId segment) throws IOException {
+        String directory = directoryOf(segment.bucketId());
+        List<ArchivedFile> found = new ArrayList<>();
+        for (String name : device.list(directory)) {
+            if (name.startsWith(prefixOf(segment)) && name.endsWith(SUFFIX)) {
+                byte[] target = AtomicFile.read(device, directory + "/" + name);
+                found.add(new ArchivedFile(new String(target, StandardCharsets.UTF_8)));
+            }
+        }
+        return found;
+    }
+
+    /** Numbers of the segments that have notes. */
+    static List<Integer> segments(Device device, int bucketId) throws IOException {
+        return device.list(directoryOf(bucketId)).stream()
+                .filter(name -> name.matches("\\d{1,9}-.*") && name.endsWith(SUFFIX))
+                .map(name -> Integer.valueOf(name.substring(0, name.indexOf('-'))))
+                .distinct()
+                .toList();
+    }
+
+    /** Puts a link in the place of a segment's file, at one stroke and durably. */
+    static void link(Device device, SegmentId segment, ArchivedFile file) throws IOException {
+        String directory = directoryOf(segment.bucketId());
+        String path = directory + "/" + prefixOf(segment) + "link";
+        device.delete(path);
+        device.createLink(path, file.target());
+        device.syncDirectory(directory);
+        device.rename(path, segment.dataFile());
+        syncLink(device, segment);
+    }
+
+    /** Makes it durable whether a segment's file is a link, wherever its successor came from. */
+    static void syncLink(Device device, SegmentId segment) throws IOException {
+        device.syncDirectory(segment.directory());
+        device.syncDirectory(directoryOf(segment.bucketId()));
+        device.syncDirectory(SegmentId.bucketDirectory(segment.bucketId()));
+    }
+}

@@ -1,0 +1,171 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.segment.SegmentId;
+import java.io.File;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The copy of a segment's file in an archive. It is written once, from front to back, under a name
+ * that is never used again: object stores can neither rename nor change a file.
+ *
+ * <pre>
+ * ARCHIVE/STORE_ID-HASH/data-directory                     path of the store that writes here
+ * ARCHIVE/STORE_ID-HASH/BUCKET-SEGMENT-LENGTH-RANDOM.evts  a copy
+ * </pre>
+ *
+ * @param target of the link that leads to it
+ */
+record ArchivedFile(String target) {
+    private static final int CHUNK_BYTES = 1 << 20;
+    private static final String OWNER = "data-directory";
+    private static final Pattern NAME =
+            Pattern.compile("\\d{5}-\\d{10}-(\\d{1,18})-\\p{XDigit}{16}\\.evts");
+
+    /** Chooses the name of a new copy, and makes the store's directory in the archive. */
+    static ArchivedFile in(Device archive, BucketFiles files, SegmentId segment, long lengthBytes)
+            throws IOException {
+        String owner = files.device().describe("");
+        String directory = "%s-%08x".formatted(files.storeId(), owner.hashCode());
+        archive.createDirectories(directory);
+        if (!archive.exists(directory + "/" + OWNER)) {
+            try (DeviceFile file = archive.create(directory + "/" + OWNER)) {
+                file.write(ByteBuffer.wrap(owner.getBytes(StandardCharsets.UTF_8)), 0);
+                file.sync();
+            }
+        }
+        return new ArchivedFile(
+                archive.describe(
+                        String.format(
+                                Locale.ROOT,
+                                "%s/%05d-%010d-%d-%016x.evts",
+                                directory,
+                                segment.bucketId(),
+                                segment.segmentNumber(),
+                                lengthBytes,
+                                files.secrets().nextLong())));
+    }
+
+    private int nameStart() {
+        return Math.max(target.lastIndexOf('/'), target.lastIndexOf(File.separatorChar)) + 1;
+    }
+
+    private String name() {
+        return target.substring(nameStart());
+    }
+
+    /** Its directory, which an empty mount point lacks: so no file is taken for deleted there. */
+    private Device directory(Device store) throws IOException {
+        return store.outside(target.substring(0, Math.max(1, nameStart() - 1)));
+    }
+
+    /** Length that its name tells, so that nobody asks the archive; 0 if it was named by hand. */
+    long lengthBytes() {
+        Matcher name = NAME.matcher(name());
+        return name.matches() ? Long.parseLong(name.group(1)) : 0;
+    }
+
+    /** Whether a segment's link leads to it, also if the archive has been moved since. */
+    boolean isLinkedIn(Device store, SegmentId segment) throws IOException {
+        return store.linkTarget(segment.dataFile())
+                .filter(found -> new ArchivedFile(found).name().equals(name()))
+                .isPresent();
+    }
+
+    /** Writes it. Rests as long as it works, which leaves the store's disk to appends. */
+    void write(Device store, DeviceFile source, BooleanSupplier isCancelled) throws IOException {
+        long length = source.size();
+        try (Arena arena = Arena.ofShared();
+                DeviceFile copy = directory(store).create(name())) {
+            ByteBuffer chunk = newChunk(arena);
+            for (long offset = 0; offset < length; offset += CHUNK_BYTES) {
+                requireWanted(isCancelled);
+                long start = System.nanoTime();
+                source.read(chunk.clear(), offset);
+                copy.write(chunk.flip(), offset);
+                LockSupport.parkNanos(System.nanoTime() - start);
+            }
+            copy.sync(); // only now: a sync may end the upload to an object store
+        }
+    }
+
+    /**
+     * Whether it is there with just these bytes, read past the system's cache if that is possible.
+     */
+    boolean isCopyOf(Device store, DeviceFile source, BooleanSupplier isCancelled)
+            throws IOException {
+        long length = source.size();
+        try (Arena arena = Arena.ofShared();
+                DeviceFile opened = directory(store).openUncachedForReading(name())) {
+            DeviceFile copy = opened.stored();
+            ByteBuffer ours = newChunk(arena);
+            ByteBuffer theirs = newChunk(arena);
+            boolean isSame = copy.size() == length;
+            for (long offset = 0; isSame && offset < length; offset += CHUNK_BYTES) {
+                requireWanted(isCancelled);
+                source.read(ours.clear(), offset);
+                copy.read(theirs.clear(), offset);
+                isSame = ours.flip().equals(theirs.flip());
+            }
+            return isSame;
+        } catch (NoSuchFileException _) {
+            return false;
+        }
+    }
+
+    private static ByteBuffer newChunk(Arena arena) {
+        return arena.allocate(CHUNK_BYTES, Device.MAX_BLOCK_BYTES).asByteBuffer();
+    }
+
+    private void requireWanted(BooleanSupplier isCancelled) throws IOException {
+        if (isCancelled.getAsBoolean()) {
+            throw new IOException(target + " is left to the next start");
+        }
+    }
+
+    /** Makes its bytes and its name durable, whoever has written it. */
+    void sync(Device store) throws IOException {
+        Device directory = directory(store);
+        try (DeviceFile copy = directory.openForReading(name())) {
+            copy.sync();
+        }
+        directory.syncDirectory("");
+    }
+
+    /** Deletes it for good, unless the store is a copy of one that still needs it. */
+    void delete(Device store, SegmentId segment) throws IOException {
+        Device directory = directory(store);
+        if (!isNeededByOwner(store, directory, segment)) {
+            directory.delete(name());
+            directory.syncDirectory("");
+        }
+    }
+
+    private boolean isNeededByOwner(Device store, Device directory, SegmentId segment)
+            throws IOException {
+        if (!directory.exists(OWNER)) {
+            return false;
+        }
+        String owner = new String(AtomicFile.read(directory, OWNER), StandardCharsets.UTF_8);
+        if (owner.isEmpty() || owner.indexOf(0) >= 0) {
+            return false; // a crash has cut the file
+        }
+        try {
+            return isLinkedIn(store.outside(owner), segment);
+        } catch (UnreachableException _) {
+            return false; // the store was moved
+        }
+    }
+}

@@ -1,0 +1,487 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.ArchiveStatus;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.backup.Backup;
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.Restore;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.bucket.ReplicatedLogs;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.repair.RepairPlan;
+import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.storage.repair.RepairRun;
+import io.sierra.storage.segment.EncodedEntry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Old segments move to another disk and are read as before. */
+final class ArchiveTest {
+    private static final String MOUNT = "/mnt/größe";
+    private static final String PERSON = "{客户}-person";
+    private static final String ORDER = "{客户}-order";
+    private static final String SECRET = "secret of a person ";
+    private static final int EVENTS = 80;
+    private static final int SETTLE_LIMIT = 500;
+    private static final Duration AFTER = Duration.ofDays(90);
+    private static final StoreOptions OPTIONS =
+            StoreOptions.defaults()
+                    .withPartitioning(1, 1)
+                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
+                    .withEraseDelayMillis(0);
+
+    private MemoryDevice disk = new MemoryDevice();
+    private MemoryDevice archive = new MemoryDevice();
+    private FaultyDevice device = new FaultyDevice(disk);
+    private SteppedBackground background = new SteppedBackground(2);
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private long seed;
+    private EventStore store;
+    private Archiver archiver;
+    private List<String> payloads;
+
+    /** Three segments: the person has events in the first one only. */
+    @BeforeEach
+    void fill() throws IOException {
+        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        disk.mount(MOUNT, archive);
+        store = open();
+        for (int i = 0; i < EVENTS; i++) {
+            NewEvent event =
+                    i < 3
+                            ? NewEvents.event(PERSON, NewEvents.id(i), SECRET + i)
+                            : NewEvents.event(ORDER, i + "x".repeat(4_000));
+            assertThat(store.append(event)).isInstanceOf(AppendResult.Appended.class);
+            background.settle(SETTLE_LIMIT);
+        }
+        payloads = StoreOnDisk.payloads(store, 0);
+        archiver = newArchiver();
+        now = now.plus(AFTER);
+    }
+
+    @AfterEach
+    void close() {
+        try {
+            store.close();
+        } catch (IOException e) {
+            assertThat(device.faults().isRunning()).as(e.toString()).isFalse();
+        }
+    }
+
+    private EventStore open() throws IOException {
+        device = new FaultyDevice(disk);
+        background = new SteppedBackground(2);
+        return EventStore.open(
+                device, OPTIONS, SegmentLengths.DEFAULT, background, () -> now, ++seed);
+    }
+
+    private Archiver newArchiver() throws IOException {
+        return new Archiver(store, device, new ArchiveOptions(MOUNT, AFTER), () -> now);
+    }
+
+    private void start() throws IOException {
+        store = open();
+        background.settle(SETTLE_LIMIT);
+        archiver = newArchiver();
+    }
+
+    private void restart() throws IOException {
+        store.close();
+        start();
+    }
+
+    private ArchiveStatus move() {
+        archiver.moveWhatIsDue();
+        return archiver.status();
+    }
+
+    private void erase() throws IOException {
+        store.erase(StreamId.of(PERSON), 0, Long.MAX_VALUE);
+        carryOutErasures();
+    }
+
+    private void carryOutErasures() throws IOException {
+        for (int i = 0; i < 3; i++) {
+            now = now.plusSeconds(2);
+            store.bucket(0).requireInPlace();
+            background.settle(/* limit= */ 20);
+        }
+    }
+
+    private List<String> copies() throws IOException {
+        return Markers.in(archive, "EVTS");
+    }
+
+    private void requireWhole(Device files) throws IOException {
+        Heard heard = new Heard();
+        new StoreCheck(StoreFiles.of(files, store.meta()), heard).verify(1);
+        assertThat(heard.findings).isEmpty();
+    }
+
+    @Test
+    void oldSegments_move_andAreReadAsBefore() throws IOException {
+        now = now.minusMillis(1);
+        ArchiveStatus before = move();
+        assertThat(before.archivedSegments()).isZero();
+        now = now.plusMillis(1);
+
+        ArchiveStatus after = move();
+
+        assertThat(after.state()).isEqualTo("ok");
+        assertThat(after.archivedSegments()).isEqualTo(2);
+        assertThat(after.localSegments()).isOne();
+        assertThat(after.archivedBytes() + after.localBytes()).isEqualTo(before.localBytes());
+        assertThat(copies()).hasSize(2);
+        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(move()).isEqualTo(after);
+        restart();
+        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(move().archivedBytes()).isEqualTo(after.archivedBytes());
+        requireWhole(disk);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-20_000, 50_000})
+    void wrongClock_losesNothing(int days) throws IOException {
+        now = now.plus(Duration.ofDays(days));
+
+        assertThat(move().archivedSegments()).isEqualTo(days < 0 ? 0 : 2);
+
+        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+    }
+
+    @Test
+    void emptyMountPoint_getsNothing() throws IOException {
+        MemoryDevice mountPoint = new MemoryDevice();
+        disk.mount(MOUNT, mountPoint);
+
+        assertThat(move().problem()).contains(MOUNT + "/" + Archiver.MARKER);
+
+        assertThat(mountPoint.list("")).isEmpty();
+        disk.mount(MOUNT, archive);
+        assertThat(move().state()).isEqualTo("ok");
+    }
+
+    @ParameterizedTest(name = "tells it beforehand: {0}")
+    @ValueSource(booleans = {false, true})
+    void fullArchive_keepsNoPartOfACopy(boolean tells) throws IOException {
+        if (tells) {
+            archive.setUsableBytes(50_000);
+        } else {
+            device.faults()
+                    .runBefore(
+                            Operation.CREATE_DIRECTORIES, 1, () -> archive.setUsableBytes(50_000));
+        }
+
+        assertThat(move().problem()).contains(tells ? "is full" : "No space left");
+
+        assertThat(copies()).isEmpty();
+        assertThat(archiver.status().dueSegments()).isEqualTo(2);
+        archive.setUsableBytes(1 << 20);
+        assertThat(move().archivedSegments()).isEqualTo(2);
+    }
+
+    @Test
+    void copyThatDiffers_isNotLinked() throws IOException {
+        FaultyDevice rotting = new FaultyDevice(archive);
+        disk.mount(MOUNT, rotting);
+        rotting.faults()
+                .runBefore(
+                        Operation.SYNC_DIRECTORY,
+                        1,
+                        () -> archive.flipBits(copies().getFirst(), 100_000, 1));
+
+        assertThat(move().problem()).contains("does not keep what is written");
+
+        assertThat(copies()).isEmpty();
+        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+    }
+
+    @Test
+    void damagedSegment_stays() throws IOException {
+        disk.flipBits(StoreOnDisk.dataFile(0), 50_000, 1);
+
+        assertThat(move().problem()).contains("a damaged segment stays", StoreOnDisk.dataFile(0));
+
+        assertThat(archiver.status().archivedSegments()).isOne();
+    }
+
+    @Test
+    void segmentWithUsers_stays() throws IOException {
+        store.append(NewEvents.event("$users", "user anna"));
+        while (store.bucket(0).status().segments() < 5) {
+            store.append(NewEvents.event(ORDER, "x".repeat(4_000)));
+        }
+        background.settle(SETTLE_LIMIT);
+        now = now.plus(AFTER);
+
+        assertThat(move().archivedSegments()).isEqualTo(3);
+
+        assertThat(Markers.in(archive, "user anna")).isEmpty();
+    }
+
+    @Test
+    void erasure_reachesTheArchive_onceThatIsBack() throws IOException {
+        move();
+        disk.mount(MOUNT, new MemoryDevice());
+        store.append(NewEvents.event(PERSON, "more"));
+        erase();
+        assertThat(store.eraseStatus(null).problem()).contains("is it mounted?");
+
+        disk.mount(MOUNT, archive);
+        carryOutErasures();
+
+        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        assertThat(Markers.in(archive, SECRET)).isEmpty();
+        assertThat(Markers.in(disk, SECRET)).isEmpty();
+        assertThat(disk.linkTarget(StoreOnDisk.dataFile(0))).as("it has moved again").isPresent();
+        requireWhole(disk);
+    }
+
+    @Test
+    void storesOfOneId_shareAnArchive() throws IOException {
+        store.close();
+        MemoryDevice first = disk;
+        disk = disk.copy();
+        disk.mount(MOUNT, archive);
+        start();
+        move();
+        MemoryDevice second = disk;
+        store.close();
+        disk = first;
+        start();
+        move();
+
+        erase();
+
+        assertThat(Markers.in(archive, SECRET)).hasSize(1);
+        store.close();
+        disk = second;
+        start();
+        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+    }
+
+    /** Ends the process, or the power of both disks, before each operation. */
+    @ParameterizedTest(name = "erasing: {0}")
+    @ValueSource(booleans = {false, true})
+    void crashAtAnyStep_losesNothing_andLeavesNothing(boolean isErasing) throws IOException {
+        if (isErasing) {
+            move();
+            store.erase(StreamId.of(PERSON), 0, Long.MAX_VALUE);
+            payloads = StoreOnDisk.payloads(store, 0);
+        }
+        store.close();
+        MemoryDevice diskBefore = disk;
+        MemoryDevice archiveBefore = archive;
+        startOn(diskBefore.copy(), archiveBefore.copy());
+        long first = device.faults().count();
+        work();
+        int[] points =
+                Arrays.stream(device.faults().crashPoints())
+                        .filter(point -> point >= first)
+                        .toArray();
+        assertThat(points).hasSizeGreaterThan(30);
+        for (int point : points) {
+            for (int kind = 0; kind < 4; kind++) {
+                close();
+                startOn(diskBefore.copy(), archiveBefore.copy());
+                device.faults().crashAfter(point - first);
+                work();
+                close();
+                Random random = new Random(point);
+                startOn(crash(disk, kind, random), crash(archive, kind, random));
+
+                String story = "crash %d after %d".formatted(kind, point);
+                assertThat(StoreOnDisk.payloads(store, 0)).as(story).isEqualTo(payloads);
+                work();
+                assertThat(move().archivedSegments()).as(story).isEqualTo(2);
+                assertThat(
+                                archive.list(
+                                        archive.list("").stream()
+                                                .filter(name -> !name.equals(Archiver.MARKER))
+                                                .findFirst()
+                                                .orElseThrow()))
+                        .as(story)
+                        .filteredOn(name -> name.endsWith(".evts"))
+                        .hasSize(2);
+                assertThat(Markers.in(archive, SECRET)).as(story).hasSize(isErasing ? 0 : 1);
+                assertThat(StoreOnDisk.payloads(store, 0)).as(story).isEqualTo(payloads);
+            }
+        }
+    }
+
+    private static MemoryDevice crash(MemoryDevice running, int kind, Random random) {
+        return switch (kind) {
+            case 0 -> running.crashKeepingAllUnsynced();
+            case 1 -> running.crashLosingAllUnsynced();
+            default -> running.crash(new Random(random.nextLong() + kind));
+        };
+    }
+
+    private void startOn(MemoryDevice newDisk, MemoryDevice newArchive) throws IOException {
+        disk = newDisk;
+        archive = newArchive;
+        disk.mount(MOUNT, archive);
+        start();
+    }
+
+    private void work() {
+        try {
+            carryOutErasures();
+            move();
+        } catch (IOException e) {
+            assertThat(device.faults().isRunning()).as(e.toString()).isFalse();
+        }
+    }
+
+    /** Returns the threads that have waited 100 ms for it. */
+    private Set<Thread> slowDownTheArchive() {
+        Set<Thread> waiting = new CopyOnWriteArraySet<>();
+        FaultyDevice slow = new FaultyDevice(archive);
+        for (Operation operation : List.of(Operation.OPEN, Operation.READ, Operation.MAP)) {
+            slow.faults()
+                    .runBefore(
+                            operation,
+                            100,
+                            () -> {
+                                waiting.add(Thread.currentThread());
+                                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+                            });
+        }
+        disk.mount(MOUNT, slow);
+        return waiting;
+    }
+
+    /** The thread of this test is that of the bucket. */
+    @Test
+    void appends_doNotWaitForTheArchive() throws IOException {
+        move();
+        restart();
+        Set<Thread> waiting = slowDownTheArchive();
+        NewEvent repeated = NewEvents.event(PERSON, NewEvents.id(1), SECRET + 1);
+        store.bucket(0)
+                .expect(store.partitionKeyOf(repeated.streamId()), List.of(repeated, repeated));
+        store.bucket(0).prefetch();
+
+        assertThat(store.append(NewEvents.event(PERSON, new ExpectedVersion.Exactly(2))))
+                .isInstanceOf(AppendResult.Appended.class);
+        assertThat(waiting).isEmpty();
+        AppendResult answer = store.append(repeated);
+        while (answer instanceof AppendResult.Refused(Failure.MailboxFull _)) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+            answer = store.append(repeated);
+        }
+
+        assertThat(answer)
+                .isInstanceOfSatisfying(
+                        AppendResult.Appended.class,
+                        first -> assertThat(first.firstPartitionSequence()).isOne());
+        assertThat(waiting).isNotEmpty().doesNotContain(Thread.currentThread());
+    }
+
+    @Test
+    void entriesForReplicas_areSearchedByAnotherThread_onceTheArchiveIsBack() throws IOException {
+        move();
+        restart();
+        ReplicatedLogs logs = store.bucket(0).replicatedLogs();
+        disk.mount(MOUNT, null);
+        while (!logs.isAtHand(0, EVENTS)) {
+            logs.search();
+        }
+        assertThat(logs.read(0, EVENTS, 0)).hasSize(1);
+        for (int i = 0; i < 20; i++) {
+            assertThat(logs.isAtHand(0, 2)).isFalse();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+        Set<Thread> waiting = slowDownTheArchive();
+
+        while (!logs.isAtHand(0, 2)) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+        }
+
+        assertThat(waiting).isNotEmpty().doesNotContain(Thread.currentThread());
+        assertThat(logs.read(0, 2, 0)).extracting(EncodedEntry::logIndex).containsExactly(2L);
+    }
+
+    private BackupManifest backUp(MemoryDevice target) throws IOException {
+        try (BackupTarget backups = BackupTarget.openOrCreate(target, store.meta().storeId())) {
+            return Backup.make(
+                            StoreFiles.of(disk, store.meta()),
+                            backups,
+                            BackupListener.NONE,
+                            () -> now)
+                    .manifest();
+        }
+    }
+
+    @Test
+    void backup_hasTheArchivedSegments_orFails() throws IOException {
+        move();
+        MemoryDevice target = new MemoryDevice();
+        disk.mount(MOUNT, null);
+        assertThatThrownBy(() -> backUp(target)).isInstanceOf(UnreachableException.class);
+        disk.mount(MOUNT, archive);
+
+        BackupManifest manifest = backUp(target);
+
+        store.close();
+        disk = new MemoryDevice();
+        Restore.restore(BackupTarget.open(target), manifest, disk, BackupListener.NONE);
+        start();
+        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+    }
+
+    @Test
+    void repair_ofAnArchivedSegment_leavesNoOldCopy() throws IOException {
+        move();
+        MemoryDevice target = new MemoryDevice();
+        backUp(target);
+        store.close();
+        String damaged = copies().getFirst();
+        archive.flipBits(damaged, 50_000, 1);
+
+        StoreFiles files = StoreFiles.open(disk);
+        RepairPlan plan =
+                RepairPlanner.plan(
+                        files, Optional.of(BackupTarget.open(target)), Optional.empty(), _ -> {});
+        RepairRun.carryOut(files, plan, now, _ -> {});
+        start();
+
+        assertThat(move().archivedSegments()).isEqualTo(2);
+        assertThat(copies()).hasSize(2).doesNotContain(damaged);
+        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+    }
+}
