@@ -172,6 +172,20 @@ tests:
               summary: "3 erasures wait for a, an hour longer than erase.delay_ms"
               description: "What was erased is still in its files. EERASED tells how many segments are left."
 
+  - name: the archive is away
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_archive_failing{job="sierradb", instance="a"}', values: "0x10 1x30"}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: SierraDBArchiveFailing}
+      - eval_time: 30m
+        alertname: SierraDBArchiveFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, instance: a}
+            exp_annotations:
+              summary: "the archive of a is away or takes no more"
+              description: "Old events may not be readable, and the disk fills. INFO persistence says why in archive_last_error."
+
   - name: one group keeps up with a busy store, and one has no workers
     interval: 1m
     input_series:

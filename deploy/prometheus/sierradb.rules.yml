@@ -196,6 +196,14 @@ groups:
           summary: "{{ $value }} erasures wait for {{ $labels.instance }}, which cannot go on with them"
           description: "What was erased is still in its files. EERASED says why in waits_for."
 
+      - alert: SierraDBArchiveFailing
+        expr: sierradb_archive_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the archive of {{ $labels.instance }} is away or takes no more"
+          description: "Old events may not be readable, and the disk fills. INFO persistence says why in archive_last_error."
+
       # A group that is well lags by what comes in five seconds, and by up to 1000 events that each member has left out.
       - alert: SierraDBGroupBehind
         expr: >-

@@ -20,6 +20,9 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.WrongSettingException;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.ArchiveStatus;
+import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStatus;
 import io.sierra.storage.bucket.BucketStore;
@@ -33,6 +36,7 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -50,6 +54,7 @@ public final class LocalNode implements Node {
 
     private final NodeOptions options;
     private final EventStore store;
+    private final Device device;
     private final List<Bucket> buckets;
     private final long recoveryMillis;
     private final EventReader reader;
@@ -60,6 +65,7 @@ public final class LocalNode implements Node {
     private final Subscriptions subscriptions;
     private final Writers writers;
     @Published private volatile @Nullable Scrubber scrubber;
+    @Published private volatile @Nullable Archiver archiver;
 
     /** Layout that the store gets when it is closed; null if it keeps its own. */
     @Published private volatile Hello.@Nullable Layout nextLayout;
@@ -68,6 +74,7 @@ public final class LocalNode implements Node {
             throws IOException {
         this.options = options;
         this.store = store;
+        this.device = device;
         this.buckets = store.buckets();
         this.recoveryMillis = recoveryMillis;
         Surroundings around = surroundings(device);
@@ -164,6 +171,19 @@ public final class LocalNode implements Node {
     /** Starts the search for corruption in the background. To be called once. */
     public void startScrub(ScrubOptions scrub) {
         scrubber = new Scrubber(options.directory(), store, scrub);
+    }
+
+    /** Starts to move old segments in the background. To be called once. */
+    public void startArchive(ArchiveOptions archive) {
+        Archiver started = new Archiver(store, device, archive, InstantSource.system());
+        archiver = started;
+        started.start();
+    }
+
+    @Override
+    public ArchiveStatus archiveStatus() {
+        Archiver running = archiver;
+        return running == null ? ArchiveStatus.OFF : running.status();
     }
 
     @Override
@@ -456,6 +476,10 @@ public final class LocalNode implements Node {
     @Override
     public void close() {
         writers.close();
+        Archiver moving = archiver;
+        if (moving != null) {
+            moving.close();
+        }
         try {
             Scrubber running = scrubber;
             if (running != null) {

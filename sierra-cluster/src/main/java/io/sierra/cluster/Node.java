@@ -6,6 +6,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.read.EventReader;
@@ -143,6 +144,11 @@ public interface Node extends AutoCloseable {
     /** Durations of log syncs since the start. */
     default DurationCounts syncTimes() {
         return new DurationCounts();
+    }
+
+    /** How much of this node's store is where. */
+    default ArchiveStatus archiveStatus() {
+        return ArchiveStatus.OFF;
     }
 
     default ScrubStatus scrubStatus() {

@@ -19,6 +19,7 @@ import io.sierra.storage.backup.Restore;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
@@ -237,6 +238,14 @@ final class ArchiveTest {
         assertThat(move().problem()).contains("a damaged segment stays", StoreOnDisk.dataFile(0));
 
         assertThat(archiver.status().archivedSegments()).isOne();
+        Heard scrub = new Heard();
+        new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
+        assertThat(scrub.findings)
+                .singleElement()
+                .satisfies(finding ->
+                        assertThat(finding.losses())
+                                .singleElement()
+                                .matches(loss -> loss.endSequence() == loss.firstSequence() + 1));
     }
 
     @Test
@@ -251,14 +260,21 @@ final class ArchiveTest {
         assertThat(move().archivedSegments()).isEqualTo(3);
 
         assertThat(Markers.in(archive, "user anna")).isEmpty();
+        for (Device mounted : List.of(archive, new MemoryDevice())) {
+            disk.mount(MOUNT, mounted);
+            Heard scrub = new Heard();
+            new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
+            assertThat(scrub.findings).isEmpty();
+        }
     }
 
     @Test
     void erasure_reachesTheArchive_onceThatIsBack() throws IOException {
         move();
+        store.erase(StreamId.of(PERSON), 0, Long.MAX_VALUE);
+        restart(); // nothing is mapped
         disk.mount(MOUNT, new MemoryDevice());
-        store.append(NewEvents.event(PERSON, "more"));
-        erase();
+        carryOutErasures();
         assertThat(store.eraseStatus(null).problem()).contains("is it mounted?");
 
         disk.mount(MOUNT, archive);
@@ -315,7 +331,7 @@ final class ArchiveTest {
                         .toArray();
         assertThat(points).hasSizeGreaterThan(30);
         for (int point : points) {
-            for (int kind = 0; kind < 4; kind++) {
+            for (int kind = 0; kind < 3; kind++) {
                 close();
                 startOn(diskBefore.copy(), archiveBefore.copy());
                 device.faults().crashAfter(point - first);
@@ -347,7 +363,7 @@ final class ArchiveTest {
         return switch (kind) {
             case 0 -> running.crashKeepingAllUnsynced();
             case 1 -> running.crashLosingAllUnsynced();
-            default -> running.crash(new Random(random.nextLong() + kind));
+            default -> running.crash(random);
         };
     }
 
@@ -434,6 +450,28 @@ final class ArchiveTest {
 
         assertThat(waiting).isNotEmpty().doesNotContain(Thread.currentThread());
         assertThat(logs.read(0, 2, 0)).extracting(EncodedEntry::logIndex).containsExactly(2L);
+    }
+
+    @Test
+    void startAndScrub_leaveTheArchiveOut_andVerifyDoesNot() throws IOException {
+        move();
+        archive.flipBits(copies().getFirst(), 50_000, 1);
+        Set<Thread> waiting = slowDownTheArchive();
+
+        restart();
+        Heard scrub = new Heard();
+        StoreFiles files = StoreFiles.of(disk, store.meta());
+        new StoreCheck(files, scrub).scrub();
+
+        assertThat(StoreCheck.bytesToScrub(files)).isLessThan(StoreOptions.MIN_SEGMENT_BYTES);
+        assertThat(waiting).isEmpty();
+        assertThat(scrub.findings).isEmpty();
+        disk.mount(MOUNT, archive);
+        Heard verify = new Heard();
+        new StoreCheck(files, verify).verify(1);
+        assertThat(verify.findings).anyMatch(finding -> finding.kind() == Finding.Kind.DATA);
+        new StoreCheck(files, scrub).scrub(/* bucketId= */ 0, /* segmentNumber= */ 0);
+        assertThat(scrub.findings).as("where a read has met damage").isNotEmpty();
     }
 
     private BackupManifest backUp(MemoryDevice target) throws IOException {

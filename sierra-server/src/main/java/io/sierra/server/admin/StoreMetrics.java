@@ -7,6 +7,7 @@ import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.info.EventCounter;
 import io.sierra.storage.MetaFile;
+import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.backup.LastBackup;
 import io.sierra.storage.bucket.EraseStatus;
 import java.io.File;
@@ -39,6 +40,24 @@ final class StoreMetrics {
         scrub(out, node.scrubStatus());
         backup(out, status);
         erasures(out, node);
+        archive(out, node.archiveStatus());
+    }
+
+    private static void archive(Families out, ArchiveStatus archive) {
+        out.gauge(
+                "archive_failing",
+                "1 while the archive is away or a segment cannot be moved there, else 0.",
+                archive.problem().isEmpty() ? 0 : 1);
+
+        out.gauge("archive_bytes", "Segments in the archive.", archive.archivedBytes());
+        out.gauge(
+                "archive_local_bytes",
+                "Segments in the data directory; 0 without an archive.",
+                archive.localBytes());
+        out.gauge(
+                "archive_due_segments",
+                "Segments that are old enough and wait to be moved.",
+                archive.dueSegments());
     }
 
     private static void backup(Families out, NodeStatus status) {

@@ -18,6 +18,7 @@ import io.sierra.server.info.ServerFacts;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.archive.ArchiveOptions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -75,6 +76,7 @@ final class NodeLauncher implements ServerLauncher {
             Running running =
                     start(settings, node, SierraServer.start(node, frontEnd, access, tls));
             node.startScrub(scrubOptions(settings));
+            node.startArchive(archiveOptions(settings.archive()));
             return running;
         } catch (IOException e) {
             node.close();
@@ -309,6 +311,13 @@ final class NodeLauncher implements ServerLauncher {
                 access.usersFile(),
                 settings.directory().resolve(COPY_OF_USERS),
                 access.isProtected());
+    }
+
+    private static ArchiveOptions archiveOptions(Settings.Archive archive) {
+        Path directory = archive.directory();
+        return directory == null
+                ? ArchiveOptions.OFF
+                : new ArchiveOptions(directory.toString(), Duration.ofDays(archive.afterDays()));
     }
 
     private static ScrubOptions scrubOptions(Settings settings) {

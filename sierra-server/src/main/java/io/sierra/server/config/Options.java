@@ -60,6 +60,11 @@ final class Options {
     static final Option<Boolean> APPEND_STRICT_VERSIONING =
             option("append.strict_versioning", bool(), "false");
 
+    static final Option<Optional<Path>> ARCHIVE_DIRECTORY =
+            option("archive.directory", pathOrNone(), "");
+    static final Option<Integer> ARCHIVE_AFTER_DAYS =
+            option("archive.after_days", integer(0, 36_500, "days"), "90");
+
     static final Option<Optional<Integer>> BUCKET_COUNT =
             option("bucket.count", autoOr(integer(1, MAX_COUNT, "")), AUTO);
     static final Option<List<Integer>> BUCKET_IDS =

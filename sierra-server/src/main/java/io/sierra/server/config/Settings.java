@@ -34,7 +34,62 @@ public record Settings(
         Stream stream,
         Sync sync,
         Threads threads,
-        @Nullable Tls tls) {
+        @Nullable Tls tls,
+        Archive archive) {
+
+    /** Settings without an archive. */
+    public Settings(
+            Path directory,
+            Access access,
+            Admin admin,
+            Append append,
+            Bucket bucket,
+            Cache cache,
+            @Nullable Cluster cluster,
+            Erase erase,
+            Group group,
+            Limits limits,
+            LogFormat logFormat,
+            Network network,
+            Partition partition,
+            Scrub scrub,
+            Segment segment,
+            SlowLog slowLog,
+            Stream stream,
+            Sync sync,
+            Threads threads,
+            @Nullable Tls tls) {
+        this(
+                directory,
+                access,
+                admin,
+                append,
+                bucket,
+                cache,
+                cluster,
+                erase,
+                group,
+                limits,
+                logFormat,
+                network,
+                partition,
+                scrub,
+                segment,
+                slowLog,
+                stream,
+                sync,
+                threads,
+                tls,
+                new Archive(/* directory= */ null, /* afterDays= */ 0));
+    }
+
+    /**
+     * The place for old segments.
+     *
+     * @param directory null if none is moved
+     * @param afterDays from the end of a segment until it is moved
+     */
+    public record Archive(@Nullable Path directory, int afterDays) {}
 
     /**
      * The admin port.

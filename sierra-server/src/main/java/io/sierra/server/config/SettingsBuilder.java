@@ -42,6 +42,7 @@ final class SettingsBuilder {
         Settings.@Nullable Cluster others = cluster.build();
         checkLimits();
         checkAccess();
+        checkArchive();
         listeners.check();
         return values.hasProblems() ? null : settings(others);
     }
@@ -78,6 +79,20 @@ final class SettingsBuilder {
                     "must not be more than limits.max_request_bytes, which is "
                             + ByteSize.format(get(Options.LIMITS_MAX_REQUEST_BYTES)));
         }
+    }
+
+    private void checkArchive() {
+        if (archiveDirectory().filter(archive -> archive.startsWith(directory())).isPresent()) {
+            values.problem(
+                    Options.ARCHIVE_DIRECTORY,
+                    "must be outside of the data directory, which is " + directory());
+        }
+    }
+
+    private Optional<Path> archiveDirectory() {
+        return get(Options.ARCHIVE_DIRECTORY)
+                .map(host.workingDirectory()::resolve)
+                .map(Path::normalize);
     }
 
     private void checkAccess() {
@@ -126,7 +141,9 @@ final class SettingsBuilder {
                 new Settings.Stream(get(Options.STREAM_IDS_LIKE_OPTIONS)),
                 new Settings.Sync(get(Options.SYNC_POLICY), get(Options.SYNC_INTERVAL_MS)),
                 threads(),
-                listeners.tls());
+                listeners.tls(),
+                new Settings.Archive(
+                        archiveDirectory().orElse(null), get(Options.ARCHIVE_AFTER_DAYS)));
     }
 
     private Settings.Limits limits() {

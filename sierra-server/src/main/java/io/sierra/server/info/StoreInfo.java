@@ -7,6 +7,7 @@ import io.sierra.cluster.NodeStatus.IndexRebuild;
 import io.sierra.cluster.NodeStatus.Indexes;
 import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.backup.LastBackup;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -53,6 +54,7 @@ final class StoreInfo {
         scrub(out);
         out.field("last_backup_time", lastBackup(status));
         out.field("erase_delay_ms", node.eraseDelayMillis());
+        archive(out, node.archiveStatus());
         rebuild(out, status.rebuild());
         indexes(out, status.indexes());
         out.field("mapped_files", status.mappings().files());
@@ -84,6 +86,19 @@ final class StoreInfo {
     /** Time of the last backup in seconds since 1970; 0 if none is known. */
     private static long lastBackup(NodeStatus status) {
         return LastBackup.of(Path.of(status.directory())).map(Instant::getEpochSecond).orElse(0L);
+    }
+
+    private static void archive(InfoWriter out, ArchiveStatus archive) {
+        out.field("archive_state", archive.state());
+        if (archive.isUsed()) {
+            out.field("archive_directory", archive.directory());
+            out.field("archive_segments", archive.archivedSegments());
+            out.field("archive_bytes", archive.archivedBytes());
+            out.field("archive_local_segments", archive.localSegments());
+            out.field("archive_local_bytes", archive.localBytes());
+            out.field("archive_due_segments", archive.dueSegments());
+            out.field("archive_last_error", archive.problem());
+        }
     }
 
     private static void rebuild(InfoWriter out, IndexRebuild rebuild) {

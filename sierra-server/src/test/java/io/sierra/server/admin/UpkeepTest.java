@@ -11,6 +11,7 @@ import io.sierra.server.testing.Programs;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
+import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.backup.LastBackup;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,6 +32,7 @@ final class UpkeepTest {
     private final Instant backup = Instant.now().minus(Duration.ofHours(50));
 
     private @TempDir Path directory;
+    private LocalNode node;
     private ConsoleServer server;
     private RespClient client;
     private RespClient first;
@@ -40,9 +42,8 @@ final class UpkeepTest {
     void start() throws IOException {
         TestServer.Settings settings = new TestServer.Settings();
         settings.memberTimeoutMillis = 100;
-        server =
-                new ConsoleServer(
-                        LocalNode.open(NodeOptions.in(directory)), AccessOptions.OPEN, settings);
+        node = LocalNode.open(NodeOptions.in(directory));
+        server = new ConsoleServer(node, AccessOptions.OPEN, settings);
         client = server.client();
         first = server.client();
         second = server.client();
@@ -131,6 +132,25 @@ final class UpkeepTest {
             assertThat(client.call("ACL", "SETUSER", "default", "-@erase")).isEqualTo("+OK\r\n");
             browser.open(server.page());
             browser.await(".upkeep:has([aria-label=Erasures][hidden])", "2 d 2 h ago");
+        }
+    }
+
+    @Test
+    void archiveThatIsAway_isInMetricsAndInfo_andOnTheFirstPage(@TempDir Path mountPoint)
+            throws Exception {
+        assertThat(metrics()).contains("\nsierradb_archive_failing 0.0\n");
+
+        node.startArchive(new ArchiveOptions(mountPoint.toString(), Duration.ZERO));
+
+        RealCluster.await(
+                "it is missed", () -> metrics().contains("\nsierradb_archive_failing 1.0\n"));
+        assertThat(client.call("INFO", "persistence"))
+                .contains("archive_state:failing", "archive_bytes:0", "archive_local_segments:4");
+        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        try (Browser browser = new Browser()) {
+            browser.open(server.page());
+            browser.await("[aria-label=Archive] .warning", "in the data directory");
+            assertThat(browser.textOf("[aria-label=Archive]")).contains("mount the archive");
         }
     }
 

@@ -332,4 +332,16 @@ final class SettingsLoaderTest {
         assertThat(host.failure())
                 .contains("SIERRA_PARTITION.COUNT and SIERRA_PARTITION_COUNT are the same setting");
     }
+
+    @Test
+    void archive_mustBeOutsideOfTheData() throws Exception {
+        host.write("sierra.toml", "dir = \"data\"\n[archive]\ndirectory = \"data/old\"");
+        assertThat(host.failure()).contains("archive.directory", "outside of the data directory");
+
+        host.write("sierra.toml", "dir = \"data\"\n[archive]\ndirectory = \"data-old\"");
+        assertThat(host.settings().archive())
+                .isEqualTo(
+                        new Settings.Archive(
+                                host.settings().directory().resolveSibling("data-old"), 90));
+    }
 }

@@ -55,7 +55,7 @@ public final class Archiver implements AutoCloseable {
 
     private final EventStore store;
     private final Device device;
-    private final long storeSalt;
+
     private final ArchiveOptions options;
     private final InstantSource clock;
     private final CountDownLatch closing = new CountDownLatch(1);
@@ -85,11 +85,10 @@ public final class Archiver implements AutoCloseable {
      *
      * @param device of the store
      */
-    public Archiver(EventStore store, Device device, ArchiveOptions options, InstantSource clock)
-            throws IOException {
+    public Archiver(EventStore store, Device device, ArchiveOptions options, InstantSource clock) {
         this.store = store;
         this.device = device;
-        this.storeSalt = SegmentId.saltOf(store.meta().storeId());
+
         this.options = options;
         this.clock = clock;
         this.status =
@@ -214,7 +213,7 @@ public final class Archiver implements AutoCloseable {
             for (int number = 0; number < segments; number++) {
                 if (!bucket.archive().has(number)) {
                     local++;
-                    localBytes += lengthOf(segment(bucket, number));
+                    localBytes += lengthOf(bucket.archive().segment(number));
                 }
             }
         }
@@ -227,10 +226,6 @@ public final class Archiver implements AutoCloseable {
                         localBytes,
                         status.dueSegments(),
                         status.problem());
-    }
-
-    private SegmentId segment(BucketStore bucket, int number) {
-        return new SegmentId(bucket.bucketId(), number, storeSalt);
     }
 
     private long lengthOf(SegmentId segment) throws IOException {
@@ -253,7 +248,7 @@ public final class Archiver implements AutoCloseable {
                         erasures.waiting() == 0 ? Long.MAX_VALUE : erasures.oldestMillis() - 1);
         int finished = bucket.finishedSegments();
         for (int number = 0; number < finished; number++) {
-            SegmentId segment = segment(bucket, number);
+            SegmentId segment = bucket.archive().segment(number);
             if (bucket.archive().has(number)
                     || withUsers.contains(number)
                     || damages.containsKey(segment)) {

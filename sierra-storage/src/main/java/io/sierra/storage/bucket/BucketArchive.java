@@ -92,6 +92,11 @@ public final class BucketArchive {
         destination = archive;
     }
 
+    /** A segment of the bucket. */
+    public SegmentId segment(int segmentNumber) {
+        return files.segment(bucketId, segmentNumber);
+    }
+
     /** Whether a segment is in an archive. */
     public boolean has(int segmentNumber) {
         return !archived.isEmpty() && archived.containsKey(segmentNumber);

@@ -66,7 +66,7 @@ final class SealedSegments implements SegmentEvents {
     @Override
     public long dataLengthBytes(int segmentNumber) {
         try {
-            return isMissing(segmentNumber)
+            return isMissing(segmentNumber) || isArchived(segmentNumber + 1)
                     ? UNKNOWN_LENGTH
                     : SegmentEnd.dataEndOf(
                             files.device(),
@@ -112,10 +112,14 @@ final class SealedSegments implements SegmentEvents {
      * newest comes first, since each header tells the length of the file before. Each start checks
      * all segments, so each file is opened only once.
      */
-    private SortedSet<Integer> missingOrCutOff(int openSegment) {
+    private SortedSet<Integer> missingOrCutOff(int openSegment) throws IOException {
         SortedSet<Integer> found = new TreeSet<>();
         long neededBytes = 0;
         for (int number = openSegment; number >= 0; number--) {
+            if (isArchived(number)) {
+                neededBytes = 0;
+                continue;
+            }
             SegmentId segment = files.segment(bucketId, number);
             try (DeviceFile file = files.device().openForReading(segment.dataFile())) {
                 if (file.size() < neededBytes) {
@@ -136,6 +140,13 @@ final class SealedSegments implements SegmentEvents {
     private long previousDataEnd(DeviceFile file, SegmentId segment) throws IOException {
         SegmentHeader header = SegmentHeader.read(file, segment);
         return header.isOfStore(files.storeId()) ? header.previousDataEnd() : 0;
+    }
+
+    /** A start does not open such a segment: the archive may be slow, or hang. */
+    private boolean isArchived(int segmentNumber) throws IOException {
+        return files.device()
+                .linkTarget(files.segment(bucketId, segmentNumber).dataFile())
+                .isPresent();
     }
 
     private boolean isMissing(int segmentNumber) throws IOException {

@@ -31,7 +31,7 @@ final class BucketCheck implements LogWalk.Listener {
     private final int bucketId;
     private final CheckListener listener;
     private final LogCheck logs;
-    private final LogWalk walk;
+    private LogWalk walk;
     private final Set<Integer> outOfService = new HashSet<>();
     private int lastSegment;
 
@@ -74,7 +74,8 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     CheckCounts run() throws IOException {
-        List<SegmentFile> list = files.segments(bucketId);
+        List<SegmentFile> list =
+                indexes == null ? files.segmentsToScrub(bucketId) : files.segments(bucketId);
         lastSegment = list.size() - 1;
         for (SegmentFile segment : list) {
             check(segment);
@@ -91,7 +92,10 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     CheckCounts run(int segmentNumber) throws IOException {
-        List<SegmentFile> list = files.segments(bucketId);
+        List<SegmentFile> list = files.segmentsToScrub(bucketId);
+        if (list.get(segmentNumber).isLeftOut()) {
+            list = files.segments(bucketId); // a read has met damage in the archive
+        }
         SegmentFile segment = list.get(segmentNumber);
         SegmentFile wanted =
                 segment.kind() == SegmentFile.Kind.OPEN
@@ -123,7 +127,13 @@ final class BucketCheck implements LogWalk.Listener {
     private void check(SegmentFile segment) throws IOException {
         String file = files.describe(segment.id().dataFile());
         switch (segment.kind()) {
-            case SEALED -> checkFrames(segment);
+            case SEALED -> {
+                if (segment.isLeftOut()) {
+                    leaveOut(segment);
+                } else {
+                    checkFrames(segment);
+                }
+            }
             case OPEN -> {
                 SegmentFile wanted = indexes == null ? files.beforeLastBookmark(segment) : segment;
                 if (wanted != null) {
@@ -141,6 +151,15 @@ final class BucketCheck implements LogWalk.Listener {
                 }
             }
         }
+    }
+
+    /** Has the logs begin anew, at the checkpoint of the next segment that is read. */
+    private void leaveOut(SegmentFile segment) throws IOException {
+        files.partitionIds(bucketId).stream()
+                .filter(id -> !walk.isWhole(id))
+                .forEach(outOfService::add);
+        walk = new LogWalk(files.partitionIds(bucketId), this);
+        verifyIndex(segment);
     }
 
     private String stateOf(SegmentFile missing) {

@@ -43,6 +43,11 @@ public record SegmentFile(
         return new SegmentFile(id, kind, end, lengthBytes, indexFiles);
     }
 
+    /** Whether nobody has looked at its data file, for the archive is not to be read. */
+    boolean isLeftOut() {
+        return kind == Kind.SEALED && lengthBytes == 0;
+    }
+
     /** Whether there are frames to be read. */
     public boolean hasFrames() {
         return kind == Kind.SEALED || kind == Kind.OPEN;

@@ -49,7 +49,8 @@ public final class StoreCheck {
     private static long bytesOf(StoreFiles files, boolean isVerify) throws IOException {
         long bytes = 0;
         for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
-            for (SegmentFile segment : files.segments(bucket)) {
+            for (SegmentFile segment :
+                    isVerify ? files.segments(bucket) : files.segmentsToScrub(bucket)) {
                 boolean isCut = segment.kind() == SegmentFile.Kind.OPEN && !isVerify;
                 SegmentFile read = isCut ? files.beforeLastBookmark(segment) : segment;
                 if (read != null && read.hasFrames()) {
@@ -91,7 +92,8 @@ public final class StoreCheck {
 
     /**
      * Reads from the disk all that a start does not, one bucket after the other: every frame and
-     * the logs, and the checksums of the indexes.
+     * the logs, and the checksums of the indexes. Archived segments are left out, but not their
+     * indexes.
      */
     public CheckCounts scrub() throws IOException {
         CheckCounts counts = CheckCounts.NONE;

@@ -10,6 +10,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.FileWindow;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -142,6 +143,15 @@ public final class StoreFiles implements AutoCloseable {
      * has begun, so an index proves that there was one, see {@link IndexFiles#exist}.
      */
     public List<SegmentFile> segments(int bucketId) throws IOException {
+        return segments(bucketId, /* readsArchive= */ true);
+    }
+
+    /** The same, but archived segments are {@linkplain SegmentFile#isLeftOut left out}. */
+    List<SegmentFile> segmentsToScrub(int bucketId) throws IOException {
+        return segments(bucketId, /* readsArchive= */ false);
+    }
+
+    private List<SegmentFile> segments(int bucketId, boolean readsArchive) throws IOException {
         SortedSet<Integer> numbers = segmentNumbers(bucketId);
         int count = numbers.isEmpty() ? 0 : numbers.last() + 1;
         if (isIndexed(bucketId, count - 1)) {
@@ -151,7 +161,10 @@ public final class StoreFiles implements AutoCloseable {
         for (int number = count - 1; number >= 0; number--) {
             SegmentId id = segment(bucketId, number);
             SegmentFile next = segments.isEmpty() ? null : segments.getFirst();
-            segments.addFirst(describe(id, next));
+            segments.addFirst(
+                    readsArchive || next == null
+                            ? describe(id, next)
+                            : describeUnlessArchived(id, next));
         }
         return List.copyOf(segments);
     }
@@ -170,6 +183,19 @@ public final class StoreFiles implements AutoCloseable {
             }
         }
         return numbers;
+    }
+
+    private SegmentFile describeUnlessArchived(SegmentId id, SegmentFile next) throws IOException {
+        try {
+            return device.linkTarget(id.dataFile()).isPresent() ? leftOut(id) : describe(id, next);
+        } catch (UnreachableException _) {
+            return leftOut(id); // only the next one tells its end, and that is in the archive
+        }
+    }
+
+    private SegmentFile leftOut(SegmentId id) throws IOException {
+        return new SegmentFile(
+                id, Kind.SEALED, SegmentFile.UNKNOWN_END, /* lengthBytes= */ 0, indexFiles(id));
     }
 
     private SegmentFile describe(SegmentId id, @Nullable SegmentFile next) throws IOException {

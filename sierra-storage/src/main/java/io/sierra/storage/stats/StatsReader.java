@@ -7,6 +7,7 @@ import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.index.IndexWalk;
 import io.sierra.storage.index.StreamCounts;
+import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.FrameReader;
@@ -115,6 +116,7 @@ public final class StatsReader {
             }
             long streamCount = countStreams(bucketId, counts, streamIndexBytes(bucketId, segments));
             addPartitions(bucketId, end.positions());
+            List<Long> archived = archivedLengths(segments);
             buckets.add(
                     new BucketStats(
                             bucketId,
@@ -126,7 +128,9 @@ public final class StatsReader {
                             indexBytes(segments),
                             store.lengthOf(store.runFiles(bucketId)),
                             store.lengthOf(store.spare(bucketId).stream().toList()),
-                            counts.withoutIndex()));
+                            counts.withoutIndex(),
+                            archived.size(),
+                            archived.stream().mapToLong(Long::longValue).sum()));
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
@@ -211,6 +215,19 @@ public final class StatsReader {
                         .mapToLong(SegmentFile::dataEnd)
                         .filter(end -> end != SegmentFile.UNKNOWN_END)
                         .sum();
+    }
+
+    private List<Long> archivedLengths(List<SegmentFile> segments) throws IOException {
+        List<Long> lengths = new ArrayList<>();
+        for (SegmentFile segment : segments) {
+            String path = segment.id().dataFile();
+            if (store.device().linkTarget(path).isPresent()) {
+                try (DeviceFile file = store.device().openForReading(path)) {
+                    lengths.add(file.stored().size());
+                }
+            }
+        }
+        return lengths;
     }
 
     private long indexBytes(List<SegmentFile> segments) throws IOException {

@@ -26,6 +26,8 @@ public record StoreStats(
      * @param streams that have events in segments with an index
      * @param segmentsWithoutIndex sealed ones whose index is missing or bad; their streams are not
      *     counted
+     * @param archivedSegments those of the segments that are in an archive
+     * @param archivedBytes that these take there
      */
     public record BucketStats(
             @JsonProperty("bucket") int bucketId,
@@ -37,7 +39,36 @@ public record StoreStats(
             @JsonProperty("index_bytes") long indexBytes,
             @JsonProperty("run_bytes") long runBytes,
             @JsonProperty("spare_bytes") long spareBytes,
-            @JsonProperty("segments_without_index") List<Integer> segmentsWithoutIndex) {}
+            @JsonProperty("segments_without_index") List<Integer> segmentsWithoutIndex,
+            @JsonProperty("archived_segments") int archivedSegments,
+            @JsonProperty("archived_bytes") long archivedBytes) {
+        /** A bucket without archived segments. */
+        public BucketStats(
+                int bucketId,
+                int segments,
+                long events,
+                long streams,
+                long dataBytes,
+                long fileBytes,
+                long indexBytes,
+                long runBytes,
+                long spareBytes,
+                List<Integer> segmentsWithoutIndex) {
+            this(
+                    bucketId,
+                    segments,
+                    events,
+                    streams,
+                    dataBytes,
+                    fileBytes,
+                    indexBytes,
+                    runBytes,
+                    spareBytes,
+                    segmentsWithoutIndex,
+                    0,
+                    0);
+        }
+    }
 
     /**
      * One partition.

@@ -12,8 +12,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** Asks the nodes of a cluster for its status. */
 final class Inquiry {
@@ -27,6 +29,7 @@ final class Inquiry {
 
     private final RemoteServer server;
     private final Set<Integer> unwritable = new HashSet<>();
+    private final Map<Integer, ArchiveUse> archives = new TreeMap<>();
 
     /** Whether the first server gives its TLS address as that for clients; others do so, too. */
     private boolean areClientAddressesTls;
@@ -96,6 +99,11 @@ final class Inquiry {
         return unwritable;
     }
 
+    /** Archives of the nodes that have one, as of their last answers. */
+    Map<Integer, ArchiveUse> archives() {
+        return archives;
+    }
+
     private Optional<RemoteServer> serverOf(Member member) {
         Contact contact = contactOf(member);
         if (!contact.obstacle().isEmpty()) {
@@ -117,6 +125,8 @@ final class Inquiry {
                             info.contains("aof_last_write_status:err")
                                     ? unwritable::add
                                     : unwritable::remove);
+            status.ifPresent(of ->
+                    archives.compute(of.nodeIndex(), (_, _) -> ArchiveUse.in(info).orElse(null)));
             return status;
         } catch (IllegalArgumentException e) {
             throw new IOException("it tells nothing of a cluster: " + e.getMessage(), e);

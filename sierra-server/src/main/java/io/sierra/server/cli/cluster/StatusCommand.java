@@ -13,6 +13,7 @@ import io.sierra.server.info.Lag;
 import io.sierra.server.info.NextRestart;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -96,7 +97,7 @@ final class StatusCommand extends RemoteCommand {
         ClusterStatus status = answer.get();
         List<ClusterStatus> answers = inquiry.withOthers(status);
         if (json) {
-            printJson(answers, nextRestart(inquiry, answers));
+            printJson(answers, inquiry.archives(), nextRestart(inquiry, answers));
         } else {
             print(inquiry, answers);
         }
@@ -113,6 +114,11 @@ final class StatusCommand extends RemoteCommand {
         long nowMillis = System.currentTimeMillis();
         new StatusReport(answers.getFirst(), answers, spare, inquiry::contactOf, nowMillis)
                 .print(out());
+        if (!inquiry.archives().isEmpty()) {
+            out().println();
+            inquiry.archives()
+                    .forEach((node, use) -> out().printf("node %d has %s%n", node, use.describe()));
+        }
         out().flush();
         out().printf("%n%s%n", nextRestart(inquiry, answers));
     }
@@ -213,7 +219,8 @@ final class StatusCommand extends RemoteCommand {
         return server().failure(e);
     }
 
-    private void printJson(List<ClusterStatus> answers, NextRestart next)
+    private void printJson(
+            List<ClusterStatus> answers, Map<Integer, ArchiveUse> archives, NextRestart next)
             throws JsonProcessingException {
         JsonMapper mapper = JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
         ObjectNode report = mapper.valueToTree(answers.getFirst());
@@ -227,6 +234,7 @@ final class StatusCommand extends RemoteCommand {
                                         Collectors.toMap(
                                                 ClusterStatus::nodeIndex,
                                                 ClusterStatus::conflicts))));
+        report.set("archiveByNode", mapper.valueToTree(archives));
         report.put("restart", next.answer().word());
         report.put("restartReason", next.reason());
         out().println(mapper.writeValueAsString(report));

@@ -86,6 +86,12 @@ final class StatsCommand extends StoreCommand {
                 sum(stats, BucketStats::streams),
                 sum(stats, BucketStats::segments),
                 stats.store().segmentSizeBytes());
+        if (sum(stats, BucketStats::archivedSegments) > 0) {
+            out.printf(
+                    "%,d of the segments, %,d bytes, are in the archive%n",
+                    sum(stats, BucketStats::archivedSegments),
+                    sum(stats, BucketStats::archivedBytes));
+        }
         out.printf(
                 "%n%6s %9s %14s %12s %15s %15s %13s %13s %13s%n",
                 "bucket",

@@ -2,7 +2,7 @@ import {element} from './dom.js';
 import {fieldsOf} from './info.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
-import {count, counted, duration, time} from './text.js';
+import {count, counted, duration, size, time} from './text.js';
 
 /** Time between two looks, each of which asks all nodes. */
 const LOOK_MILLIS = 10_000;
@@ -14,13 +14,14 @@ const RECENT_TIMEOUT_MILLIS = 3_600_000;
 
 const MOST_GROUPS = 8;
 
-/** What goes wrong without any client noticing: backups, erasures and groups. */
+/** What goes wrong without any client noticing: backups, erasures, groups and the archive. */
 export class Upkeep {
     #session;
     #repetition = new Repetition(() => this.#look(), LOOK_MILLIS);
     #backup = new Card('Last good backup');
     #erasures = new Card('Erasures');
     #groups = new Card('Groups');
+    #archive = new Card('Archive');
     #eraseDelayMillis = Infinity;
     #isWanted = false;
 
@@ -29,7 +30,9 @@ export class Upkeep {
 
     constructor(session) {
         this.#session = session;
-        this.element = element('div', {class: 'upkeep'}, this.#backup.element, this.#erasures.element, this.#groups.element);
+        this.element = element('div', {class: 'upkeep'}, this.#backup.element, this.#erasures.element, this.#groups.element,
+            this.#archive.element);
+        this.#archive.element.hidden = true;
     }
 
     start() {
@@ -47,6 +50,7 @@ export class Upkeep {
         await this.#backup.show(async () => {
             const fields = fieldsOf(await this.#call('INFO', 'persistence', 'cluster'));
             this.#eraseDelayMillis = Number(fields.get('erase_delay_ms'));
+            await this.#archive.show(async () => archiveLines(fields));
             return backupLines(fields);
         });
         await this.#groups.show(async () => groupLines(await this.#call('ESUBS', 'GROUPS')));
@@ -64,7 +68,7 @@ export class Upkeep {
     }
 }
 
-/** A heading and some lines; nothing for a user who may not know them. */
+/** A heading and some lines; nothing without lines, or for a user who may not know them. */
 class Card {
     #lines = element('ul', {}, line('…', false));
     #isRefused = false;
@@ -87,7 +91,7 @@ class Card {
             this.#lines.replaceWith(fresh);
             this.#lines = fresh;
         }
-        this.element.hidden = this.#isRefused;
+        this.element.hidden = this.#isRefused || lines.length === 0;
     }
 }
 
@@ -107,6 +111,17 @@ function backupLines(fields) {
     const others = isCluster && 'Backups of other nodes are not known here.';
     return [millis > 0 ? line(`${since(millis)} ago`, Date.now() - millis > OLD_BACKUP_MILLIS, time(millis), others)
         : line(isCluster ? 'None of this node' : 'None known', !isCluster, others)];
+}
+
+/** Each node has its own; there are no lines without one. */
+function archiveLines(fields) {
+    if (!fields.has('archive_bytes')) {
+        return [];
+    }
+    const [archived, local, due] = ['archive_bytes', 'archive_local_bytes', 'archive_due_segments'].map((name) => Number(fields.get(name)));
+    const problem = fields.get('archive_last_error');
+    return [line(`${size(archived)} archived, ${size(local)} in the data directory`, Boolean(problem), problem,
+        due > 0 && `${counted(due, 'segment')} still to move.`, fields.has('cluster_this_node') && 'Of this node.')];
 }
 
 /** Nodes that say the same have one line. */

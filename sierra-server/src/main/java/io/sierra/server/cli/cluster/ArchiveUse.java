@@ -1,0 +1,41 @@
+package io.sierra.server.cli.cluster;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.Optional;
+
+/**
+ * How much of a node's store is where, as its {@code INFO persistence} tells.
+ *
+ * @param problem of its archive; empty if there is none
+ */
+record ArchiveUse(
+        @JsonProperty("localBytes") long localBytes,
+        @JsonProperty("archivedBytes") long archivedBytes,
+        @JsonProperty("dueSegments") long dueSegments,
+        @JsonProperty("problem") String problem) {
+    /** Empty if the node has no archive, or is of a release without one. */
+    static Optional<ArchiveUse> in(String info) {
+        return field(info, "archive_bytes")
+                .map(archived ->
+                        new ArchiveUse(
+                                Long.parseLong(field(info, "archive_local_bytes").orElse("0")),
+                                Long.parseLong(archived),
+                                Long.parseLong(field(info, "archive_due_segments").orElse("0")),
+                                field(info, "archive_last_error").orElse("")));
+    }
+
+    private static Optional<String> field(String info, String name) {
+        return info.lines()
+                .filter(line -> line.startsWith(name + ":"))
+                .map(line -> line.substring(name.length() + 1))
+                .findFirst();
+    }
+
+    /** A line for people. */
+    String describe() {
+        return "%.1f GB in the data directory, %.1f GB in the archive"
+                        .formatted(localBytes / 1e9, archivedBytes / 1e9)
+                + (dueSegments == 0 ? "" : ", segments still to move: " + dueSegments)
+                + (problem.isEmpty() ? "" : "; " + problem);
+    }
+}
