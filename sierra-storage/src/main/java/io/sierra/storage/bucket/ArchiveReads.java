@@ -16,6 +16,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads in the archive for the bucket's thread, on other threads. An append needs a frame from
@@ -29,6 +30,9 @@ final class ArchiveReads implements ArchivedFrames {
 
     /** Time for which the pages of a frame that was read are taken to be in memory. */
     private static final long FRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** Time for which a failure is told to further attempts: the archive may be back. */
+    private static final long FAILED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Frames that are remembered: those of a client's longest pipeline. */
     private static final int MAX_FRAMES = 4_096;
@@ -47,10 +51,17 @@ final class ArchiveReads implements ArchivedFrames {
                     new LinkedBlockingQueue<>(),
                     Thread.ofPlatform().daemon().name("sierra-archive-read").factory());
 
-    /** Times at which frames were read, by their locations, the oldest first. */
-    private final LinkedHashMap<Long, CompletableFuture<Long>> frames = new LinkedHashMap<>();
+    /** Reads of frames, by their locations, the oldest first. */
+    private final LinkedHashMap<Long, CompletableFuture<Outcome>> frames = new LinkedHashMap<>();
 
     private final AtomicInteger framesUnderWay = new AtomicInteger();
+
+    /** End of the read of a frame. */
+    private record Outcome(long nanos, @Nullable IOException failure) {
+        boolean isStale() {
+            return System.nanoTime() - nanos > (failure == null ? FRESH_NANOS : FAILED_NANOS);
+        }
+    }
 
     /** A frame is on its way from the archive. */
     static final class NotYetException extends IOException {
@@ -82,7 +93,7 @@ final class ArchiveReads implements ArchivedFrames {
         if (!areIn(FrameLocation.segmentNumber(location))) {
             return;
         }
-        CompletableFuture<Long> read = frames.get(location);
+        CompletableFuture<Outcome> read = frames.get(location);
         long patienceMillis = 0;
         if (read == null || isStale(read)) {
             // Frames that are still under way show that the archive is slow.
@@ -90,7 +101,11 @@ final class ArchiveReads implements ArchivedFrames {
             read = begin(location);
         }
         try {
-            var _ = read.get(patienceMillis, TimeUnit.MILLISECONDS);
+            IOException failure = read.get(patienceMillis, TimeUnit.MILLISECONDS).failure;
+            if (failure != null) {
+                frames.remove(location);
+                throw failure;
+            }
         } catch (TimeoutException _) {
             throw new NotYetException();
         } catch (InterruptedException _) {
@@ -98,26 +113,27 @@ final class ArchiveReads implements ArchivedFrames {
             throw new NotYetException();
         } catch (ExecutionException e) {
             frames.remove(location);
-            throw new IOException(e.getCause() == null ? null : e.getCause().getMessage(), e);
+            throw new IOException(e.getCause());
         }
     }
 
-    private static boolean isStale(CompletableFuture<Long> read) {
-        return read.state() == CompletableFuture.State.SUCCESS
-                && System.nanoTime() - read.resultNow() > FRESH_NANOS;
+    private static boolean isStale(CompletableFuture<Outcome> read) {
+        return read.state() == CompletableFuture.State.SUCCESS && read.resultNow().isStale();
     }
 
-    private CompletableFuture<Long> begin(long location) throws NotYetException {
+    private CompletableFuture<Outcome> begin(long location) throws NotYetException {
         if (framesUnderWay.get() >= MAX_FRAMES) {
             throw new NotYetException();
         }
         framesUnderWay.incrementAndGet();
-        CompletableFuture<Long> read =
+        CompletableFuture<Outcome> read =
                 submit(() -> {
                     try (FrameCursor cursor = reader.cursor()) {
                         MappedPages.read(
                                 () -> cursor.moveTo(location)); // its checksum needs every page
-                        return System.nanoTime();
+                        return new Outcome(System.nanoTime(), /* failure= */ null);
+                    } catch (IOException e) {
+                        return new Outcome(System.nanoTime(), e);
                     } finally {
                         framesUnderWay.decrementAndGet();
                     }
