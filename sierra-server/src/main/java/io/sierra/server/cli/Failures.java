@@ -3,6 +3,7 @@ package io.sierra.server.cli;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.SettingsException;
 import io.sierra.storage.WrongSettingException;
+import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
@@ -38,6 +39,7 @@ final class Failures {
                     case NoSuchFileException missing ->
                             missing.getFile() + ": there is no such file";
                     case FileSystemException system -> String.valueOf(system.getMessage());
+                    case UnreachableException away -> String.valueOf(away.getMessage());
                     case WrongSettingException setting -> String.valueOf(setting.getMessage());
                     case IOException io when io.getClass() == IOException.class ->
                             String.valueOf(io.getMessage());

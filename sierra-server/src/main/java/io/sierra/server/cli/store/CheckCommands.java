@@ -6,6 +6,7 @@ import io.sierra.server.config.SettingsException;
 import io.sierra.storage.check.CheckCounts;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -49,6 +50,8 @@ final class CheckCommands {
                                 planned,
                                 bytesPerSecond());
                 return report.end(check(new StoreCheck(files, report)));
+            } catch (UnreachableException e) {
+                return couldNotRun(e.getMessage());
             } catch (IOException e) {
                 return couldNotRun(e.getClass() == IOException.class ? e.getMessage() : e);
             } catch (SettingsException e) {
