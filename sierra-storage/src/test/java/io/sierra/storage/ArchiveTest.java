@@ -273,6 +273,7 @@ final class ArchiveTest {
         move();
         store.erase(StreamId.of(PERSON), 0, Long.MAX_VALUE);
         restart(); // nothing is mapped
+        move();
         disk.mount(MOUNT, new MemoryDevice());
         carryOutErasures();
         assertThat(store.eraseStatus(null).problem()).contains("is it mounted?");
@@ -472,6 +473,22 @@ final class ArchiveTest {
         assertThat(verify.findings).anyMatch(finding -> finding.kind() == Finding.Kind.DATA);
         new StoreCheck(files, scrub).scrub(/* bucketId= */ 0, /* segmentNumber= */ 0);
         assertThat(scrub.findings).as("where a read has met damage").isNotEmpty();
+    }
+
+    /** Only the archived segment tells where the logs stood then. */
+    @ParameterizedTest
+    @ValueSource(ints = {30, 200})
+    void scrub_ofADamagedBeginningBehindTheArchive_findsNoLoss(int fileOffset) throws IOException {
+        move();
+        while (store.bucket(0).status().segments() < 4) {
+            store.append(NewEvents.event(ORDER, "x".repeat(4_000)));
+        }
+        disk.flipBits(StoreOnDisk.dataFile(2), fileOffset, 1);
+        Heard scrub = new Heard();
+
+        new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
+
+        assertThat(scrub.findings).isNotEmpty().allMatch(finding -> finding.losses().isEmpty());
     }
 
     private BackupManifest backUp(MemoryDevice target) throws IOException {

@@ -7,6 +7,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.UnreachableException;
@@ -67,8 +68,8 @@ public final class Archiver implements AutoCloseable {
     private final Map<SegmentId, String> damages = new LinkedHashMap<>();
 
     private boolean wasAway;
-    private volatile ArchiveStatus status;
-    private volatile @Nullable Thread thread;
+    @Published private volatile ArchiveStatus status;
+    @Published private volatile @Nullable Thread thread;
 
     /**
      * End of a segment.

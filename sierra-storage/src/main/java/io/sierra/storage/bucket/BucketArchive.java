@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.SegmentId;
@@ -47,8 +48,8 @@ public final class BucketArchive {
     private final Set<Integer> held = new HashSet<>();
 
     private final AtomicBoolean hasReplaced = new AtomicBoolean();
-    private volatile @Nullable Destination destination;
-    private volatile boolean closed;
+    @Published private volatile @Nullable Destination destination;
+    @Published private volatile boolean closed;
 
     /** The archive that segments are moved to. */
     @FunctionalInterface

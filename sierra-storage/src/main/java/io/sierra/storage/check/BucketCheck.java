@@ -78,7 +78,14 @@ final class BucketCheck implements LogWalk.Listener {
                 indexes == null ? files.segmentsToScrub(bucketId) : files.segments(bucketId);
         lastSegment = list.size() - 1;
         for (SegmentFile segment : list) {
-            check(segment);
+            int number = segment.id().segmentNumber();
+            if (!segment.isLeftOut()) {
+                check(segment);
+            } else if (canBeginAt(list.get(number + 1))) {
+                leaveOut(segment);
+            } else {
+                check(files.segments(bucketId).get(number)); // only it tells where the logs stand
+            }
         }
         long streams = 0;
         if (indexes != null) {
@@ -127,13 +134,7 @@ final class BucketCheck implements LogWalk.Listener {
     private void check(SegmentFile segment) throws IOException {
         String file = files.describe(segment.id().dataFile());
         switch (segment.kind()) {
-            case SEALED -> {
-                if (segment.isLeftOut()) {
-                    leaveOut(segment);
-                } else {
-                    checkFrames(segment);
-                }
-            }
+            case SEALED -> checkFrames(segment);
             case OPEN -> {
                 SegmentFile wanted = indexes == null ? files.beforeLastBookmark(segment) : segment;
                 if (wanted != null) {
@@ -151,6 +152,13 @@ final class BucketCheck implements LogWalk.Listener {
                 }
             }
         }
+    }
+
+    private boolean canBeginAt(SegmentFile segment) throws IOException {
+        return segment.isLeftOut()
+                || (segment.hasFrames()
+                        && files.headerDamage(segment.id()) == null
+                        && files.checkpoint(segment.id()).isPresent());
     }
 
     /** Has the logs begin anew, at the checkpoint of the next segment that is read. */
