@@ -488,6 +488,9 @@ final class ArchiveTest {
 
         new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
 
+        new StoreCheck(StoreFiles.of(disk, store.meta()), scrub)
+                .scrub(/* bucketId= */ 0, /* segmentNumber= */ 2);
+
         assertThat(scrub.findings).isNotEmpty().allMatch(finding -> finding.losses().isEmpty());
     }
 
