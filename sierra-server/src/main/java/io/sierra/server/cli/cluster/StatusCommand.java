@@ -234,7 +234,9 @@ final class StatusCommand extends RemoteCommand {
                                         Collectors.toMap(
                                                 ClusterStatus::nodeIndex,
                                                 ClusterStatus::conflicts))));
-        report.set("archiveByNode", mapper.valueToTree(archives));
+        if (!archives.isEmpty()) {
+            report.set("archiveByNode", mapper.valueToTree(archives));
+        }
         report.put("restart", next.answer().word());
         report.put("restartReason", next.reason());
         out().println(mapper.writeValueAsString(report));
