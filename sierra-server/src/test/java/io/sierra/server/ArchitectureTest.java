@@ -37,7 +37,7 @@ final class ArchitectureTest {
         }
     }
 
-    private static final int LARGEST_KNOT = 20;
+    private static final int LARGEST_KNOT = 14;
 
     @ArchTest static final ArchRule protocol = sees("protocol");
 
