@@ -86,11 +86,15 @@ public final class EraseNotes {
         return progress.carriedOut.getOrDefault(partitionId, 0L);
     }
 
-    /** Notes an order, and all of the partition before it, as carried out. */
-    void onCarriedOut(int partitionId, long number) {
+    /**
+     * Notes orders, and all of their partitions before them, as carried out.
+     *
+     * @param numbers of the last order, by partition id
+     */
+    void onCarriedOut(Map<Integer, Long> numbers) {
         Progress now = progress;
         Map<Integer, Long> carriedOut = new TreeMap<>(now.carriedOut);
-        carriedOut.merge(partitionId, number + 1, Math::max);
+        numbers.forEach((partitionId, last) -> carriedOut.merge(partitionId, last + 1, Math::max));
         progress = new Progress(carriedOut, now.examinedSegments);
     }
 

@@ -523,6 +523,7 @@ final class Eraser implements AutoCloseable {
         long now = files.clock().millis();
         Map<Long, String> reasons = new LinkedHashMap<>();
         Set<Integer> heldPartitions = new HashSet<>();
+        Map<Integer, Long> carriedOut = new HashMap<>();
         for (Erasure erasure : batch) {
             String reason = obstacles.reasonOf(erasure);
             if (reason != null) {
@@ -530,9 +531,10 @@ final class Eraser implements AutoCloseable {
                 heldPartitions.add(erasure.partitionId());
             } else if (!heldPartitions.contains(erasure.partitionId())) {
                 // The notes have one number for a partition: a start repeats those behind it.
-                notes().onCarriedOut(erasure.partitionId(), erasure.number());
+                carriedOut.merge(erasure.partitionId(), erasure.number(), Math::max);
             }
         }
+        notes().onCarriedOut(carriedOut);
         notes().onExamined(examined);
         notes().save();
         logEnd(reasons.values());
