@@ -93,7 +93,7 @@ public final class Subscription implements Feed {
     /**
      * Creates a subscription that has not started.
      *
-     * @param threads those that may read certain partitions, by their ids
+     * @param threads chooses the executor for reading the partitions with these ids
      */
     Subscription(
             UUID id,
@@ -142,9 +142,10 @@ public final class Subscription implements Feed {
     }
 
     /**
-     * Runs a task between two calls of the subscriber, in the place of their thread; {@link
-     * Subscriber#flush} follows. Tasks run in order, after {@link #start} and before {@link #end},
-     * even if the subscriber is not ready. Any thread; never blocks.
+     * Runs a task on the thread that calls the subscriber, between two reads; {@link
+     * Subscriber#flush} follows. Tasks run in order, even if the subscriber is not ready. They wait
+     * for {@link #start}, and those that still wait at {@link #end} are dropped. Any thread; never
+     * blocks.
      */
     public void execute(Runnable task) {
         tasks.add(task);
@@ -321,7 +322,7 @@ public final class Subscription implements Feed {
             signal(); // other partitions may need another thread
         }
 
-        /** Forgets what it knows of the sources, as others take their place. */
+        /** Forgets what it knows of the sources, because they are being replaced. */
         void restart(SourcePositions newPositions) {
             assert isInTask : "partitions change only in a task of the subscription";
             positions = newPositions;

@@ -57,8 +57,8 @@ import org.slf4j.event.Level;
  * Upkeep of a node in a cluster: meets the other nodes, begins or joins the cluster, sets the
  * targets of partitions, and gives the other parts their ticks.
  *
- * <p>One thread owns the membership and runs all private methods. Other threads hand their calls
- * over to it, and read what it knows from {@link #nodes}.
+ * <p>One thread owns the membership. Other threads hand their calls over to it, and read what it
+ * knows from {@link #nodes}.
  */
 final class ClusterUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterUpkeep.class);

@@ -90,7 +90,7 @@ public final class ReplyQueue {
         waiting.add(reply);
     }
 
-    /** The same for one that may wait for long: pushes overtake it while it is the last. */
+    /** Adds a reply that may wait for long: pushes overtake it while it is the last in line. */
     void addOvertakable(PendingReply reply) {
         add(reply);
         overtakable = reply;

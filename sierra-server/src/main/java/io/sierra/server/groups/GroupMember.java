@@ -9,8 +9,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscription on this node that belongs to a group, which tells it the partitions to read. Any
- * thread may call it.
+ * A subscription on this node that belongs to a group, which tells it the partitions to read. Only
+ * the group's thread calls it. Orders are carried out later, in the sequence in which they came.
  */
 public interface GroupMember {
     /**
@@ -45,7 +45,7 @@ public interface GroupMember {
 
     /**
      * Partitions that it has given up and whose events are acknowledged, or will hardly be, with
-     * their positions.
+     * their positions. Empty while an order is under way.
      *
      * @param generation of the group's positions; empty if the member's are of another one
      */

@@ -122,7 +122,7 @@ final class LocalGroup {
         }
     }
 
-    /** Refuses the joins in the mailbox, as its thread ends. */
+    /** Refuses the joins that still wait. Called when the group's thread ends. */
     void abandon() {
         for (Message message : mailbox) {
             if (message instanceof Message.Join join) {

@@ -91,7 +91,7 @@ public final class ClientSubscription implements Subscriber {
         return feed().id();
     }
 
-    /** Has its client forget it, as it has ended. The connection's event loop. */
+    /** Removes it from its client's subscriptions after its end. The connection's event loop. */
     void forget() {
         owner.accept(this);
     }

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * waits under the lock.
  */
 final class MemberLedger {
-    /** Events left out of the group that are worth a new position. One that was sent always is. */
+    /**
+     * Progress after which positions are stored. An event that the filter leaves out counts one; an
+     * acknowledged event counts this much by itself.
+     */
     static final long WORTH_STORING = 1000;
 
     /** Time for a client to acknowledge the events of partitions that others are to have. */
@@ -65,11 +68,11 @@ final class MemberLedger {
     /**
      * The ledger at one instant.
      *
-     * @param orders number of those that it has followed
+     * @param orders number of orders that it has followed
      * @param reading ids of the partitions that are being read
      * @param positions exclusive ends of what is acknowledged, of all its partitions
-     * @param givenUp those of the partitions that others can have now
-     * @param moved how far the positions have ever moved, in the unit of {@link #WORTH_STORING}
+     * @param givenUp positions of the partitions that others can have now
+     * @param moved total progress, counted as for {@link #WORTH_STORING}
      * @param waiting null if all events are acknowledged
      */
     record Snapshot(
