@@ -64,8 +64,7 @@ public final class SierraServer implements AutoCloseable {
         ServerMetrics metrics = new ServerMetrics(table.names(), options.eventLoops());
         AtomicInteger port = new AtomicInteger();
         ServerFacts facts =
-                ServerFacts.ofStart(
-                        port::get, options.limits().maxConnections(), IoModel.best().name());
+                ServerFacts.ofStart(port::get, options.maxConnections(), IoModel.best().name());
         InfoReport info = new InfoReport(facts, metrics, node);
         Groups groups = new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()));
         Commands commands = new Commands(table, options, node::keyRule, facts, info, groups);

@@ -350,27 +350,25 @@ final class NodeLauncher implements ServerLauncher {
                         limits.maxArrayLength(),
                         limits.maxNesting(),
                         Math.toIntExact(limits.maxInlineBytes())),
-                new FrontEndOptions.Limits(
-                        OpenFileLimit.ofThisProcess()
-                                .connections(
-                                        heap.connections(limits.maxConnections()),
-                                        settings.bucket().count(),
-                                        settings.threads().eventLoops()),
-                        limits.commandsInFlight(),
-                        Math.min(limits.bytesInFlight(), memoryBytes / APPENDS_PART),
-                        outputBytes,
-                        outputBytes / 4,
-                        memoryBytes),
-                new FrontEndOptions.Reading(
-                        settings.threads().read(),
-                        defaults.reading().readerQueueLength(),
-                        (int) Math.min(limits.pageBytes(), memoryBytes / PAGE_PART),
-                        limits.maxBlockMillis()),
+                OpenFileLimit.ofThisProcess()
+                        .connections(
+                                heap.connections(limits.maxConnections()),
+                                settings.bucket().count(),
+                                settings.threads().eventLoops()),
+                limits.commandsInFlight(),
+                Math.min(limits.bytesInFlight(), memoryBytes / APPENDS_PART),
+                outputBytes,
+                outputBytes / 4,
+                memoryBytes,
+                settings.threads().read(),
+                defaults.readerQueueLength(),
+                (int) Math.min(limits.pageBytes(), memoryBytes / PAGE_PART),
+                limits.maxBlockMillis(),
                 UUID.randomUUID().toString(),
                 settings.stream().idsLikeOptions(),
                 settings.network().keepaliveSeconds(),
-                new FrontEndOptions.SlowLogOptions(
-                        settings.slowLog().slowerThanMicros(), settings.slowLog().maxLength()),
+                settings.slowLog().slowerThanMicros(),
+                settings.slowLog().maxLength(),
                 settings.group().memberTimeoutMillis());
     }
 

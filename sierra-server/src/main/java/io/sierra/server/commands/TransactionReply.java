@@ -26,7 +26,7 @@ final class TransactionReply {
 
     TransactionReply(Client client) {
         this.client = client;
-        this.maxBytes = client.frontEnd().options().limits().outputHighBytes();
+        this.maxBytes = client.frontEnd().options().outputHighBytes();
     }
 
     /**

@@ -112,9 +112,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         this.pushFlow = new PushFlow(frontEnd.memory());
         this.replies = new ReplyQueue(channel, pushFlow, this::releaseReplies);
         this.order = new ReadOrder(frontEnd.node().reader()::watermark);
-        this.reads = new ReadDispatcher(options.reading(), frontEnd.readers(), order, channel);
-        this.inFlight = new InFlight(options.limits());
-        this.unsent = new UnsentOutput(channel, options.limits(), this::account);
+        this.reads = new ReadDispatcher(options, frontEnd.readers(), order, channel);
+        this.inFlight = new InFlight(options);
+        this.unsent = new UnsentOutput(channel, options, this::account);
         this.slowCommands =
                 new SlowCommands(
                         frontEnd.slowLog(), session, () -> textOf(channel.remoteAddress()));
@@ -674,7 +674,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
                 !inFlight.hasRoom()
                         || !channel.isWritable()
                         || (inFlight.bytes() > 0 && frontEnd.memory().isExceeded())
-                        || replies.blockedBytes() >= frontEnd.options().limits().outputHighBytes();
+                        || replies.blockedBytes() >= frontEnd.options().outputHighBytes();
         return !stalled;
     }
 
@@ -682,7 +682,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private boolean mayResume() {
         return inFlight.isHalfEmpty()
                 && channel.isWritable()
-                && replies.blockedBytes() <= frontEnd.options().limits().outputLowBytes();
+                && replies.blockedBytes() <= frontEnd.options().outputLowBytes();
     }
 
     /** Tells the budget what this connection holds now, and ends it if that is too much. */

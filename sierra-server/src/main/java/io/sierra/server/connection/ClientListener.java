@@ -139,10 +139,10 @@ public final class ClientListener implements AutoCloseable {
     public FrontEndStatus status() {
         return new FrontEndStatus(
                 frontEnd.metrics(),
-                frontEnd.options().limits().maxConnections(),
+                frontEnd.options().maxConnections(),
                 frontEnd.readers().queued(),
                 frontEnd.memory().heldBytes(),
-                frontEnd.options().limits().memoryBytes(),
+                frontEnd.options().memoryBytes(),
                 tls == null ? null : tls.context());
     }
 
@@ -219,8 +219,7 @@ public final class ClientListener implements AutoCloseable {
                         .childOption(
                                 ChannelOption.WRITE_BUFFER_WATER_MARK,
                                 new WriteBufferWaterMark(
-                                        options.limits().outputLowBytes(),
-                                        options.limits().outputHighBytes()))
+                                        options.outputLowBytes(), options.outputHighBytes()))
                         .childOption(
                                 ChannelOption.RECVBUF_ALLOCATOR,
                                 new AdaptiveRecvByteBufAllocator(

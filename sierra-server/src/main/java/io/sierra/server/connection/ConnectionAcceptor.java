@@ -52,7 +52,7 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // nobody is left who would want to know
     protected void initChannel(Channel channel) {
-        if (!frontEnd.metrics().tryConnect(frontEnd.options().limits().maxConnections())) {
+        if (!frontEnd.metrics().tryConnect(frontEnd.options().maxConnections())) {
             if (tls == null) {
                 channel.pipeline().addLast(new TurnAway(TOO_MANY));
             } else {

@@ -34,7 +34,7 @@ public record FrontEnd(
             ServerMetrics metrics,
             RequestHandler.Factory commands,
             ByteBufAllocator allocator) {
-        MemoryBudget memory = new MemoryBudget(options.limits().memoryBytes());
+        MemoryBudget memory = new MemoryBudget(options.memoryBytes());
         return new FrontEnd(
                 options,
                 node,
@@ -42,11 +42,8 @@ public record FrontEnd(
                 metrics,
                 commands,
                 memory,
-                new ReaderPool(node, options.reading(), allocator, memory),
-                new SlowLog(
-                        Clock.systemUTC(),
-                        options.slowLog().slowerThanMicros(),
-                        options.slowLog().slowLogLength()),
+                new ReaderPool(node, options, allocator, memory),
+                new SlowLog(Clock.systemUTC(), options.slowerThanMicros(), options.slowLogLength()),
                 new ConcurrentHashMap<>(),
                 new AtomicLong());
     }

@@ -13,9 +13,24 @@ import java.util.Set;
  * @param defaultProtocol until a connection says HELLO
  * @param strictVersioning whether appends must say which version they expect
  * @param respLimits what a request may cost before it is refused
+ * @param maxConnections open at once; further ones are told so and closed
+ * @param maxInFlight commands of one connection without an answer; while there are that many
+ *     nothing more is read from it
+ * @param maxInFlightBytes the same for bytes of events being appended
+ * @param outputHighBytes unsent replies of one connection at which nothing more is read from it
+ * @param outputLowBytes unsent replies at which reading goes on, below {@code outputHighBytes}
+ * @param memoryBytes unfinished requests, unread replies and events being appended of all
+ *     connections together; beyond it connections that want more are closed
+ * @param readerThreads threads that read events, at least 1
+ * @param readerQueueLength reads that wait for a reader thread; further ones are refused
+ * @param pageBytes a scan ends its page before it grows beyond this, with one event at least
+ * @param maxBlockMillis longest time that EREAD and EPREAD wait
  * @param peerId name of this node in the reply to HELLO
  * @param idsLikeOptions stream ids that are meant though they look like misspelt options
  * @param keepaliveSeconds silence after which a client is asked whether it is still there; 0: never
+ * @param slowerThanMicros of {@code SLOWLOG}: commands that take so long or longer are kept;
+ *     negative: none
+ * @param slowLogLength how many of them are kept
  * @param memberTimeoutMillis silence after which a member of a group loses its events; 0: never
  */
 public record FrontEndOptions(
@@ -24,12 +39,21 @@ public record FrontEndOptions(
         DefaultProtocol defaultProtocol,
         boolean strictVersioning,
         RespLimits respLimits,
-        Limits limits,
-        Reading reading,
+        int maxConnections,
+        int maxInFlight,
+        long maxInFlightBytes,
+        int outputHighBytes,
+        int outputLowBytes,
+        long memoryBytes,
+        int readerThreads,
+        int readerQueueLength,
+        int pageBytes,
+        int maxBlockMillis,
         String peerId,
         Set<String> idsLikeOptions,
         int keepaliveSeconds,
-        SlowLogOptions slowLog,
+        int slowerThanMicros,
+        int slowLogLength,
         int memberTimeoutMillis) {
 
     /** Libraries that write a whole pipeline before they read may do so with 50,000 appends. */
@@ -43,148 +67,23 @@ public record FrontEndOptions(
 
     public FrontEndOptions {
         check("event loops", eventLoops, 1, 1024);
+        check("max connections", maxConnections, 1, Integer.MAX_VALUE);
+        check("max in flight", maxInFlight, 1, 1 << 20);
+        check("max in flight bytes", maxInFlightBytes, 1, Long.MAX_VALUE);
+        check("output high bytes", outputHighBytes, 1, 1 << 30);
+        check("output low bytes", outputLowBytes, 0, outputHighBytes - 1L);
+        check("memory bytes", memoryBytes, 1, Long.MAX_VALUE);
+        check("reader threads", readerThreads, 1, 1024);
+        check("reader queue length", readerQueueLength, 1, 1 << 20);
+        check("page bytes", pageBytes, 1, 1 << 30);
+        check("max block millis", maxBlockMillis, 1, MAX_BLOCK_MILLIS);
         check("keepalive seconds", keepaliveSeconds, 0, Short.MAX_VALUE);
+        check("slow log length", slowLogLength, 0, SlowLog.MAX_LENGTH);
         check("member timeout millis", memberTimeoutMillis, 0, Integer.MAX_VALUE);
         idsLikeOptions = Set.copyOf(idsLikeOptions);
     }
 
-    /**
-     * What clients may cost.
-     *
-     * @param maxConnections open at once; further ones are told so and closed
-     * @param maxInFlight commands of one connection without an answer; while there are that many
-     *     nothing more is read from it
-     * @param maxInFlightBytes the same for bytes of events being appended
-     * @param outputHighBytes unsent replies of one connection at which nothing more is read from it
-     * @param outputLowBytes unsent replies at which reading goes on, below {@code outputHighBytes}
-     * @param memoryBytes unfinished requests, unread replies and events being appended of all
-     *     connections together; beyond it connections that want more are closed
-     */
-    public record Limits(
-            int maxConnections,
-            int maxInFlight,
-            long maxInFlightBytes,
-            int outputHighBytes,
-            int outputLowBytes,
-            long memoryBytes) {
-        public Limits {
-            check("max connections", maxConnections, 1, Integer.MAX_VALUE);
-            check("max in flight", maxInFlight, 1, 1 << 20);
-            check("max in flight bytes", maxInFlightBytes, 1, Long.MAX_VALUE);
-            check("output high bytes", outputHighBytes, 1, 1 << 30);
-            check("output low bytes", outputLowBytes, 0, outputHighBytes - 1L);
-            check("memory bytes", memoryBytes, 1, Long.MAX_VALUE);
-        }
-    }
-
-    /**
-     * How reads are carried out.
-     *
-     * @param readerThreads threads that read events, at least 1
-     * @param readerQueueLength reads that wait for a reader thread; further ones are refused
-     * @param pageBytes a scan ends its page before it grows beyond this, with one event at least
-     * @param maxBlockMillis longest time that EREAD and EPREAD wait
-     */
-    public record Reading(
-            int readerThreads, int readerQueueLength, int pageBytes, int maxBlockMillis) {
-        public Reading {
-            check("reader threads", readerThreads, 1, 1024);
-            check("reader queue length", readerQueueLength, 1, 1 << 20);
-            check("page bytes", pageBytes, 1, 1 << 30);
-            check("max block millis", maxBlockMillis, 1, MAX_BLOCK_MILLIS);
-        }
-    }
-
-    /**
-     * Which commands {@code SLOWLOG} keeps.
-     *
-     * @param slowerThanMicros commands that take so long or longer are kept; negative: none
-     * @param slowLogLength how many of them are kept
-     */
-    public record SlowLogOptions(int slowerThanMicros, int slowLogLength) {
-        public SlowLogOptions {
-            check("slow log length", slowLogLength, 0, SlowLog.MAX_LENGTH);
-        }
-    }
-
-    /** The defaults at this address: half the cores serve sockets, as many threads read. */
-    public static FrontEndOptions defaultsAt(InetSocketAddress clientAddress) {
-        int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-        return new FrontEndOptions(
-                clientAddress,
-                half,
-                DefaultProtocol.AUTO,
-                false,
-                RespLimits.DEFAULT,
-                new Limits(
-                        10_000,
-                        4096,
-                        64L << 20,
-                        OUTPUT_HIGH_BYTES,
-                        OUTPUT_HIGH_BYTES / 4,
-                        256L << 20),
-                new Reading(Math.max(2, half), 8192, 1 << 20, 60_000),
-                "sierra",
-                Set.of(),
-                DEFAULT_KEEPALIVE_SECONDS,
-                new SlowLogOptions(DEFAULT_SLOWER_THAN_MICROS, DEFAULT_SLOW_LOG_LENGTH),
-                DEFAULT_MEMBER_TIMEOUT_MILLIS);
-    }
-
-    private static void check(String name, long value, long least, long most) {
-        if (value < least || value > most) {
-            throw new IllegalArgumentException(
-                    name + " must be " + least + " to " + most + ", not " + value);
-        }
-    }
-
-    // ---- The values one by one, for programs written against earlier releases
-
-    /** Options without groups. */
-    public FrontEndOptions(
-            InetSocketAddress clientAddress,
-            int eventLoops,
-            DefaultProtocol defaultProtocol,
-            boolean strictVersioning,
-            RespLimits respLimits,
-            int maxConnections,
-            int maxInFlight,
-            long maxInFlightBytes,
-            int outputHighBytes,
-            int outputLowBytes,
-            long memoryBytes,
-            int readerThreads,
-            int readerQueueLength,
-            int pageBytes,
-            int maxBlockMillis,
-            String peerId,
-            Set<String> idsLikeOptions,
-            int keepaliveSeconds,
-            int slowerThanMicros,
-            int slowLogLength,
-            int memberTimeoutMillis) {
-        this(
-                clientAddress,
-                eventLoops,
-                defaultProtocol,
-                strictVersioning,
-                respLimits,
-                new Limits(
-                        maxConnections,
-                        maxInFlight,
-                        maxInFlightBytes,
-                        outputHighBytes,
-                        outputLowBytes,
-                        memoryBytes),
-                new Reading(readerThreads, readerQueueLength, pageBytes, maxBlockMillis),
-                peerId,
-                idsLikeOptions,
-                keepaliveSeconds,
-                new SlowLogOptions(slowerThanMicros, slowLogLength),
-                memberTimeoutMillis);
-    }
-
-    /** The same with the default timeout of members. */
+    /** Options with the default timeout of members. */
     public FrontEndOptions(
             InetSocketAddress clientAddress,
             int eventLoops,
@@ -230,7 +129,7 @@ public record FrontEndOptions(
                 DEFAULT_MEMBER_TIMEOUT_MILLIS);
     }
 
-    /** The same with the defaults for all that follows {@code peerId}. */
+    /** Options with the defaults for all that follows {@code peerId}. */
     public FrontEndOptions(
             InetSocketAddress clientAddress,
             int eventLoops,
@@ -272,63 +171,32 @@ public record FrontEndOptions(
                 DEFAULT_MEMBER_TIMEOUT_MILLIS);
     }
 
-    /** The same as in {@link #limits}. */
-    public int maxConnections() {
-        return limits.maxConnections();
+    /** The defaults at this address: half the cores serve sockets, as many threads read. */
+    public static FrontEndOptions defaultsAt(InetSocketAddress clientAddress) {
+        int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        return new FrontEndOptions(
+                clientAddress,
+                half,
+                DefaultProtocol.AUTO,
+                false,
+                RespLimits.DEFAULT,
+                10_000,
+                4096,
+                64L << 20,
+                OUTPUT_HIGH_BYTES,
+                OUTPUT_HIGH_BYTES / 4,
+                256L << 20,
+                Math.max(2, half),
+                8192,
+                1 << 20,
+                60_000,
+                "sierra");
     }
 
-    /** The same as in {@link #limits}. */
-    public int maxInFlight() {
-        return limits.maxInFlight();
-    }
-
-    /** The same as in {@link #limits}. */
-    public long maxInFlightBytes() {
-        return limits.maxInFlightBytes();
-    }
-
-    /** The same as in {@link #limits}. */
-    public int outputHighBytes() {
-        return limits.outputHighBytes();
-    }
-
-    /** The same as in {@link #limits}. */
-    public int outputLowBytes() {
-        return limits.outputLowBytes();
-    }
-
-    /** The same as in {@link #limits}. */
-    public long memoryBytes() {
-        return limits.memoryBytes();
-    }
-
-    /** The same as in {@link #reading}. */
-    public int readerThreads() {
-        return reading.readerThreads();
-    }
-
-    /** The same as in {@link #reading}. */
-    public int readerQueueLength() {
-        return reading.readerQueueLength();
-    }
-
-    /** The same as in {@link #reading}. */
-    public int pageBytes() {
-        return reading.pageBytes();
-    }
-
-    /** The same as in {@link #reading}. */
-    public int maxBlockMillis() {
-        return reading.maxBlockMillis();
-    }
-
-    /** The same as in {@link #slowLog}. */
-    public int slowerThanMicros() {
-        return slowLog.slowerThanMicros();
-    }
-
-    /** The same as in {@link #slowLog}. */
-    public int slowLogLength() {
-        return slowLog.slowLogLength();
+    private static void check(String name, long value, long least, long most) {
+        if (value < least || value > most) {
+            throw new IllegalArgumentException(
+                    name + " must be " + least + " to " + most + ", not " + value);
+        }
     }
 }

@@ -10,7 +10,7 @@ final class InFlight {
     private int commands;
     private long bytes;
 
-    InFlight(FrontEndOptions.Limits options) {
+    InFlight(FrontEndOptions options) {
         maxCommands = options.maxInFlight();
         maxBytes = options.maxInFlightBytes();
     }

@@ -32,8 +32,7 @@ final class ReadDispatcher {
     private int unfinishedLists;
     private @Nullable PendingRead next;
 
-    ReadDispatcher(
-            FrontEndOptions.Reading options, ReaderPool readers, ReadOrder order, Channel channel) {
+    ReadDispatcher(FrontEndOptions options, ReaderPool readers, ReadOrder order, Channel channel) {
         this.readers = readers;
         this.order = order;
         this.channel = channel;

@@ -37,7 +37,7 @@ final class ReadExecutor {
     ReadExecutor(
             Node node,
             EventReader reader,
-            FrontEndOptions.Reading options,
+            FrontEndOptions options,
             ByteBufAllocator allocator,
             MemoryBudget memory) {
         this.node = node;

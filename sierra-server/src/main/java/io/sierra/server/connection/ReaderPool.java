@@ -33,10 +33,7 @@ final class ReaderPool implements AutoCloseable {
 
     /** Starts the threads for the reads of a node. */
     ReaderPool(
-            Node node,
-            FrontEndOptions.Reading options,
-            ByteBufAllocator allocator,
-            MemoryBudget memory) {
+            Node node, FrontEndOptions options, ByteBufAllocator allocator, MemoryBudget memory) {
         this.executor = new ReadExecutor(node, node.reader().nearby(), options, allocator, memory);
         this.distant =
                 new DistantReads(

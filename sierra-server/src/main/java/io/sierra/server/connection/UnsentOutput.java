@@ -24,7 +24,7 @@ final class UnsentOutput {
      *
      * @param onDrained called when the output that {@link #watch} saw has gone
      */
-    UnsentOutput(Channel channel, FrontEndOptions.Limits options, Runnable onDrained) {
+    UnsentOutput(Channel channel, FrontEndOptions options, Runnable onDrained) {
         this.channel = channel;
         this.highBytes = options.outputHighBytes();
         this.lowBytes = options.outputLowBytes();

@@ -39,7 +39,7 @@ public final class ClientPoll {
     /** Begins without a poll. */
     public ClientPoll(Client client) {
         this.client = client;
-        this.maxBlockMillis = client.frontEnd().options().reading().maxBlockMillis();
+        this.maxBlockMillis = client.frontEnd().options().maxBlockMillis();
     }
 
     /**

@@ -73,7 +73,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
                             command,
                             tellsNext,
                             version(),
-                            frontEnd.options().reading().pageBytes(),
+                            frontEnd.options().pageBytes(),
                             memory.longReplyBytes(),
                             connection().allocator());
             page = current;

@@ -118,7 +118,7 @@ public final class ConfigCommand extends ImmediateCommand {
         FrontEndOptions options = frontEnd.options();
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("databases", "1");
-        settings.put("maxclients", Integer.toString(options.limits().maxConnections()));
+        settings.put("maxclients", Integer.toString(options.maxConnections()));
         settings.put("timeout", "0");
         settings.put("tcp-keepalive", Integer.toString(options.keepaliveSeconds()));
         settings.put("save", "");
