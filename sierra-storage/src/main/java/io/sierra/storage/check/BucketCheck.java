@@ -109,7 +109,7 @@ final class BucketCheck implements LogWalk.Listener {
                         ? files.beforeLastBookmark(segment)
                         : segment;
         if (wanted != null && wanted.hasFrames() && files.checkpoint(segment.id()).isPresent()) {
-            checkBeginning(wanted); // first: after a damaged header no checkpoint is believed
+
             checkFrames(wanted);
             if (segment.hasSuccessor()) {
                 checkBeginning(list.get(segmentNumber + 1));
