@@ -22,8 +22,13 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Allowed dependencies, finer than those between modules, which Maven holds. */
@@ -38,6 +43,23 @@ final class ArchitectureTest {
     }
 
     private static final int LARGEST_KNOT = 14;
+
+    private static final Map<String, Integer> MOST_LOCKS =
+            Map.of(
+                    "sierra-client",
+                    33,
+                    "sierra-storage",
+                    147,
+                    "sierra-cluster",
+                    101,
+                    "sierra-server",
+                    61);
+
+    private static final Pattern LOCK =
+            Pattern.compile(
+                    "\\b(volatile|synchronized|findVarHandle)\\b|\\bnew"
+                        + " (Atomic(Boolean|Integer|Long|Reference)|Reentrant|StampedLock|Semaphore)");
+    private static final Pattern COMMENT = Pattern.compile("/\\*[\\s\\S]*?\\*/|//.*");
 
     @ArchTest static final ArchRule protocol = sees("protocol");
 
@@ -129,6 +151,46 @@ final class ArchitectureTest {
                     .areNotAnnotatedWith(Published.class)
                     .should()
                     .notHaveModifier(JavaModifier.VOLATILE);
+
+    @ArchTest
+    static final ArchRule sharedFieldsAreMarked =
+            fields().that()
+                    .haveModifier(JavaModifier.VOLATILE)
+                    .should()
+                    .beAnnotatedWith(
+                            DescribedPredicate.describe(
+                                    "@Published",
+                                    annotation ->
+                                            annotation
+                                                    .getRawType()
+                                                    .getSimpleName()
+                                                    .equals("Published")));
+
+    /**
+     * A new lock needs a reason why no single thread can own its state. Lower a limit if you can.
+     */
+    @ArchTest
+    static void locks_getNoMore(JavaClasses classes) throws IOException {
+        for (Map.Entry<String, Integer> module : MOST_LOCKS.entrySet()) {
+            assertThat(locksIn(module.getKey()))
+                    .as(module.getKey())
+                    .isLessThanOrEqualTo((long) module.getValue());
+        }
+    }
+
+    /** Counts in the sources: class files do not show synchronized blocks to ArchUnit. */
+    private static long locksIn(String module) throws IOException {
+        long locks = 0;
+        try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                locks +=
+                        LOCK.matcher(COMMENT.matcher(Files.readString(file)).replaceAll(""))
+                                .results()
+                                .count();
+            }
+        }
+        return locks;
+    }
 
     private static ArchRule sees(String part, String... others) {
         String[] allowed =

@@ -1,6 +1,7 @@
 package io.sierra.cluster.subscription;
 
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -33,7 +34,7 @@ final class PartitionTail implements EventVisitor {
     private final Map<StreamName, Set<Watcher>> streamWatchers = new ConcurrentHashMap<>();
 
     /** First sequence to examine: streams had no watchers before it. */
-    private volatile long examineFrom;
+    @Published private volatile long examineFrom;
 
     /** First sequence that has not been examined. */
     private long position;

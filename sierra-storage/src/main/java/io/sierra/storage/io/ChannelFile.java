@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -33,7 +34,7 @@ final class ChannelFile implements DeviceFile {
     private final Path path;
     private final String name;
     private final Set<OpenOption> options;
-    private volatile FileChannel channel;
+    @Published private volatile FileChannel channel;
     private boolean closed;
     private final int blockBytes;
 

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.sierra.storage.concurrent.Published;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
@@ -46,7 +47,7 @@ public final class FileDevice implements Device {
     private final String directoryText;
     private final boolean overwritesInPlace;
     private final BlockSize blockSize;
-    private volatile @Nullable DirectoryLock lock;
+    @Published private volatile @Nullable DirectoryLock lock;
 
     /** Tells the size of blocks for reads and writes past the cache of a file system. */
     interface BlockSize {

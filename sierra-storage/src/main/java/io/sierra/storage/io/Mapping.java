@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.concurrent.RefCounted;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -14,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 final class Mapping extends RefCounted {
     private final String path;
     private final Arena arena = Arena.ofShared();
-    private volatile @Nullable MemorySegment segment;
+    @Published private volatile @Nullable MemorySegment segment;
 
     /** Written before {@link #segment}. */
     private @Nullable PackedTable pieces;
 
-    private volatile boolean forgotten;
-    private volatile boolean outdated;
-    private volatile long lastUse;
+    @Published private volatile boolean forgotten;
+    @Published private volatile boolean outdated;
+    @Published private volatile long lastUse;
 
     Mapping(String path) {
         super(2);

@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
@@ -34,7 +35,7 @@ public final class MappingCache implements AutoCloseable {
     /** Mappings that were not used for longest, oldest first; under the lock. */
     private final Deque<Candidate> candidates = new ArrayDeque<>();
 
-    private volatile boolean closed;
+    @Published private volatile boolean closed;
 
     /**
      * Number of loads: the clock that uses are noted by. Only a load evicts, so uses between two
@@ -88,7 +89,7 @@ public final class MappingCache implements AutoCloseable {
     /** A file that knows its mapping without a search. May be used from any thread. */
     public final class MappedFile {
         private final String path;
-        private volatile @Nullable Mapping last;
+        @Published private volatile @Nullable Mapping last;
 
         private MappedFile(String path) {
             this.path = path;
