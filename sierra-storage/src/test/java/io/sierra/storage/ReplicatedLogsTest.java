@@ -142,6 +142,33 @@ final class ReplicatedLogsTest {
         leader.appended.clear();
     }
 
+    /** Later entries prove that no entry is lost, but nothing of promises. */
+    @Test
+    void damagedPromise_takesTheReplicaOutOfService() throws IOException {
+        for (long term : List.of(FIRST_TERM, LATER_TERM)) {
+            assertThat(follower.logs().promise(PARTITION, term)).isTrue();
+            follower.makeDurable();
+        }
+        for (String payload : List.of("first", "second")) {
+            follower.append(payload);
+            follower.confirmAll();
+        }
+        SegmentFrames frames = new SegmentFrames(follower.disk);
+        long promise =
+                frames.of(frames.segments(0).getFirst()).stream()
+                        .filter(frame -> frame.kind() == FrameKind.REPLICAS)
+                        .toList()
+                        .get(1)
+                        .start();
+        follower.disk.flipBits(StoreOnDisk.dataFile(0), promise + 20, 1);
+
+        follower.losePower();
+
+        assertThat(follower.bucket().damageOf(PARTITION)).contains("at offset " + promise);
+        follower.disk.flipBits(
+                StoreOnDisk.dataFile(0), promise + 20, 1); // the end verifies the disk
+    }
+
     @Test
     void append_entriesOfALeader_areThereOnceConfirmed() throws IOException {
         leader.append("first");
