@@ -7,6 +7,7 @@ import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +34,9 @@ final class Pipeline {
     /** Largest buffer to keep. */
     private static final int KEPT_BYTES = 1 << 20;
 
+    /** Bytes that are written at a time. */
+    private static final int SLICE_BYTES = 1 << 18;
+
     private final Session session;
     private final String name;
     private final Object lock = new Object();
@@ -44,7 +48,7 @@ final class Pipeline {
     private final CompletableFuture<Optional<RespConnection>> connection =
             new CompletableFuture<>();
 
-    // Guarded by the lock: the writer's mailbox, whose bytes have the order of the owed commands.
+    // Guarded by the lock. The commands wait for the writer in the same order as in owed.
     private byte[] waiting = new byte[FIRST_BYTES];
     private int waitingLength;
     private @Nullable Sent firstWaiting;
@@ -54,11 +58,14 @@ final class Pipeline {
     /** Written by the thread that reads. */
     @Published private volatile Heard lastHeard = Heard.now(/* isAnswer= */ false);
 
-    /** A call on this connection, and when it was sent. Others may carry it, too. */
+    /** Time at which the node last took a slice of a long write. Written by the writer. */
+    @Published private volatile long takenNanos = System.nanoTime();
+
+    /** A call on this connection, and when it was sent. Other connections may carry it, too. */
     private record Sent(Call<?> call, long nanos) {}
 
     /**
-     * A sign of the node.
+     * A sign of life from the node.
      *
      * @param isAnswer false: the beginning of the connection
      */
@@ -168,12 +175,17 @@ final class Pipeline {
                     }
                     commands = waiting;
                     length = waitingLength;
-                    first = firstWaiting;
+                    first = Objects.requireNonNull(firstWaiting);
                     waiting = written;
                     waitingLength = 0;
                     lock.notifyAll();
                 }
-                opened.write(commands, length);
+                for (int start = 0; start < length; start += SLICE_BYTES) {
+                    if (start > 0) {
+                        onSliceTaken(first);
+                    }
+                    opened.write(commands, start, Math.min(SLICE_BYTES, length - start));
+                }
                 opened.flush();
                 letOthersCall(first);
                 written = commands.length > KEPT_BYTES ? new byte[FIRST_BYTES] : commands;
@@ -186,13 +198,26 @@ final class Pipeline {
     }
 
     /**
+     * Keeps a long write from counting as silence: the node cannot answer before it has the
+     * command. Earlier commands without an answer get no more time by that.
+     *
+     * @param first of the commands that are being written
+     */
+    private void onSliceTaken(Sent first) {
+        Sent oldest = owed.peek();
+        if (oldest != null && oldest.nanos() - first.nanos() >= 0) {
+            takenNanos = System.nanoTime();
+        }
+    }
+
+    /**
      * On a busy machine, lets callers run whose answers have just come: the next write then takes
      * the commands of all. A lone caller would only lose time.
      *
      * @param first of the commands that were just written
      */
     @SuppressWarnings("ThreadPriorityCheck") // nothing but speed depends on the scheduler
-    private void letOthersCall(@Nullable Sent first) {
+    private void letOthersCall(Sent first) {
         Sent oldest = owed.peek();
         if (oldest != null && !oldest.equals(first)) {
             Thread.yield();
@@ -313,7 +338,7 @@ final class Pipeline {
 
     /** Time for which the node has owed answers without giving any. */
     long silentNanos(long now) {
-        return Math.min(oldestNanos(now), now - lastHeard.nanos());
+        return Math.min(oldestNanos(now), Math.min(now - lastHeard.nanos(), now - takenNanos));
     }
 
     /** Ends calls that have waited too long. Their answers are still read from the connection. */

@@ -8,6 +8,7 @@ import io.sierra.client.ConflictException;
 import io.sierra.client.EventQuery;
 import io.sierra.client.EventTypes;
 import io.sierra.client.Metadata;
+import io.sierra.client.OutcomeUnknownException;
 import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.RefusedException;
@@ -156,6 +157,22 @@ class TestStoreTest {
         return seen;
     }
 
+    /**
+     * Appends again while the outcome is unknown. If a busy machine delays the answer, the client
+     * sends a second copy, and the refusal of one copy says nothing of the other.
+     */
+    private static Appended appendUntilKnown(Store store, RawEvent event) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return store.events().append("s", ExpectedVersion.any(), event);
+            } catch (OutcomeUnknownException e) {
+                if (attempt == 5) {
+                    throw new AssertionError("no attempt has a known outcome", e);
+                }
+            }
+        }
+    }
+
     private static Step command(Object... words) {
         return new Step(List.of(words).toString(), store -> store.command(words));
     }
@@ -181,7 +198,7 @@ class TestStoreTest {
                                                 "s",
                                                 ExpectedVersion.any(),
                                                 new RawEvent(longName, new byte[0]))),
-                new Step("33 MB", s -> s.events().append("s", ExpectedVersion.any(), large)),
+                new Step("33 MB", s -> appendUntilKnown(s, large)),
                 new Step("erase from -1", s -> s.client.erase("s", -1, 1, CommandId.of("1"))),
                 new Step("erase $users", s -> s.client.erase("$users", CommandId.of("2"))),
                 new Step(

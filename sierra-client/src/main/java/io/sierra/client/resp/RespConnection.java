@@ -56,7 +56,12 @@ public final class RespConnection implements Closeable {
 
     /** Adds commands to the output that {@link #encode} has encoded. */
     public void write(byte[] commands, int length) throws IOException {
-        out.write(commands, 0, length);
+        write(commands, /* start= */ 0, length);
+    }
+
+    /** Adds a part of such commands to the output. */
+    public void write(byte[] commands, int start, int length) throws IOException {
+        out.write(commands, start, length);
     }
 
     /** Sends the output. */
