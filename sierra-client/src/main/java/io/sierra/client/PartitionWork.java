@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Two owners each publish a snapshot. The <em>receiver</em> owns what has come: it is the thread
  * of the subscription, or that of the processor while there is no subscription. The <em>lane of the
- * partition</em> owns the stored position. Events go from the receiver to the lanes through a
- * sorted queue, which they leave when they are handled.
+ * partition</em> owns the stored position, until the partition is closed and idle; then the
+ * processor's thread does. Events go from the receiver to the lanes through a sorted queue, which
+ * they leave when they are handled.
  */
 final class PartitionWork {
-    /** Sign of {@link #running}: no more work begins. */
+    /** Sign bit of {@link #running}: no more work begins. */
     private static final int CLOSED = Integer.MIN_VALUE;
 
     final int partition;
@@ -59,7 +60,7 @@ final class PartitionWork {
      * What has come.
      *
      * @param epoch of the stored position from which the events were sent
-     * @param waiting events by sequence; each epoch has its own, so that none is mixed up
+     * @param waiting events by sequence; each epoch has a queue of its own
      * @param end position after the last event that came
      * @param foreign event that only another release can handle; nothing is received from there on
      */
@@ -104,7 +105,7 @@ final class PartitionWork {
         memory.add(event);
         received.waiting().put(event.sequence(), event);
         received = received.upTo(event.sequence() + 1, /* newForeign= */ null);
-        if (isOutdated(event)) { // the position has moved meanwhile, perhaps without seeing it
+        if (isOutdated(event)) { // the lane has moved the position, and may have missed the event
             finish(event);
             return false;
         }
@@ -213,10 +214,11 @@ final class PartitionWork {
     // For any thread.
 
     /**
-     * Begins to handle an event, until {@link #end}; returns false if it does not matter any more.
+     * Begins to handle an event, until {@link #end}. Returns false if it waits no more, even if it
+     * has been sent again: the new copy has its own turn.
      */
     boolean begin(StoredEvent event) {
-        return received.waiting().containsKey(event.sequence()) && begin();
+        return event.equals(received.waiting().get(event.sequence())) && begin();
     }
 
     /** Begins to work, until {@link #end}; returns false if the partition is closed. */
@@ -273,8 +275,9 @@ final class PartitionWork {
     /**
      * Position before which all events are handled or were not selected.
      *
-     * <p>The order of the reads keeps it from being too high. An event waits before it counts as
-     * received, and leaves unhandled only after a new snapshot tells why.
+     * <p>The order of the reads keeps it from being too high. Writers queue an event before they
+     * publish the end after it, and publish a new snapshot before they drop unhandled events. So
+     * the end is read before the queue, and both snapshots are read after it.
      */
     long done() {
         Received before = received;

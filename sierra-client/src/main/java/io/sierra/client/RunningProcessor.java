@@ -276,7 +276,7 @@ final class RunningProcessor extends Subscription {
         }
         for (PartitionWork work : works) {
             if (work.isIdle()) { // else its transaction may hold the lock of the position
-                worker.saveLastPosition(work);
+                worker.savePosition(work);
             }
             work.clear();
             partitions.remove(work.partition);

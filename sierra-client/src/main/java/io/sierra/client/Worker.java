@@ -35,7 +35,7 @@ abstract class Worker<E> {
     /** Number of batches or events that were handled. */
     private final AtomicLong successes = new AtomicLong();
 
-    /** Changed by every lane that fails, or goes on after that. */
+    /** Changed by each lane when it begins to fail, and when it recovers. */
     private final AtomicReference<Failing> failing = new AtomicReference<>(Failing.NONE);
 
     /** Names of the events for another release that operators know of. */
@@ -343,12 +343,7 @@ abstract class Worker<E> {
     void onTick(Map<Integer, PartitionWork> partitions, IntConsumer onParked) throws Exception {
         for (PartitionWork work : partitions.values()) {
             if (work.done() > work.stored() || work.foreign() != null) {
-                lanes.addIfFree(
-                        work.partition,
-                        () -> {
-                            savePosition(work);
-                            return Lanes.DONE;
-                        });
+                lanes.addIfFree(work.partition, () -> saveIfOpen(work));
             }
         }
         List<ParkedEvents.Entry> toRetry =
@@ -379,21 +374,20 @@ abstract class Worker<E> {
         return retried.get();
     }
 
-    /** Stores the position of a closed partition. Its lane may do that, too, and only one wins. */
-    void saveLastPosition(PartitionWork work) {
-        long from = work.stored();
-        long done = work.done();
-        try {
-            if (done > from) {
-                var unused = store.transact(changes -> move(work, from, done, changes));
+    /** Stores the position, unless the partition is closed; the step of its lane. */
+    private long saveIfOpen(PartitionWork work) {
+        if (work.begin()) { // so the last position is stored after this one, and is not refused
+            try {
+                savePosition(work);
+            } finally {
+                work.end();
             }
-        } catch (Exception e) {
-            onNotSaved(work, e);
         }
+        return Lanes.DONE;
     }
 
-    /** Stores the position; a step of the partition's lane. */
-    private void savePosition(PartitionWork work) {
+    /** Stores the position; on the partition's lane, or once the partition is closed and idle. */
+    void savePosition(PartitionWork work) {
         long from = work.stored();
         long done = work.done();
         try {
@@ -407,12 +401,8 @@ abstract class Worker<E> {
                 reopen(work); // the other release has been there
             }
         } catch (Exception e) {
-            onNotSaved(work, e);
+            LOG.log(Level.DEBUG, "{0} cannot store the position of {1}: {2}", lanes.name, work, e);
         }
-    }
-
-    private void onNotSaved(PartitionWork work, Exception reason) {
-        LOG.log(Level.DEBUG, "{0} cannot store the position of {1}: {2}", lanes.name, work, reason);
     }
 
     /**

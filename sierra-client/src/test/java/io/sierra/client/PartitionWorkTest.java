@@ -59,6 +59,18 @@ class PartitionWorkTest {
     }
 
     @Test
+    void eventThatWasSentAgain_isHandledInItsNewTurnOnly() {
+        StoredEvent first = event(12);
+        work.add(first);
+        work.moveTo(4);
+        work.startAgain();
+        StoredEvent again = event(12);
+        work.add(again);
+        assertThat(work.begin(first)).isFalse();
+        assertThat(work.begin(again)).isTrue();
+    }
+
+    @Test
     void closedPartition_beginsNothing_andPassesOverNothing() {
         StoredEvent waiting = event(12);
         work.add(waiting);
