@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class MemoryFeed {
     private static final long SUBSCRIBED_WINDOW = 1000;
 
+    /** Most pushes of a step. Each is a copy of an event, and appends wait while it is made. */
+    private static final int STEP_PUSHES = 64;
+
     private final String id = UUID.randomUUID().toString();
     private final MemoryStore store;
     private final MemoryConnection client;
@@ -155,10 +158,9 @@ final class MemoryFeed {
                 for (RespWriter push : step.pushes()) {
                     client.send(push);
                 }
-                boolean hasSent = step.hasMoved();
-                isNews |= hasSent;
+                isNews |= step.hasMoved();
                 long now = System.nanoTime();
-                if (isNews && !hasSent && tellsCaughtUp) {
+                if (isNews && !step.hasMoved() && tellsCaughtUp) {
                     sendPositions("caughtup");
                     isNews = false;
                     lastNanos = now;
@@ -166,7 +168,7 @@ final class MemoryFeed {
                     sendPositions("heartbeat");
                     lastNanos = now;
                 }
-                if (!hasSent) {
+                if (!step.hasMoved()) {
                     await(step.news());
                 }
             }
@@ -193,7 +195,9 @@ final class MemoryFeed {
         List<RespWriter> pushes = new ArrayList<>();
         boolean hasMoved = false;
         for (int i = 0; i < next.length; i++) {
-            for (MemoryEvent event = at(i); event != null && hasRoom(); event = at(i)) {
+            for (MemoryEvent event = at(i);
+                    event != null && hasRoom() && pushes.size() < STEP_PUSHES;
+                    event = at(i)) {
                 next[i]++;
                 hasMoved = true;
                 if (event.stream().startsWith(prefix)
