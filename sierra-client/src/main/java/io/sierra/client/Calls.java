@@ -155,7 +155,7 @@ final class Calls implements AutoCloseable {
         return timer.isShutdown();
     }
 
-    /** Sends a message to the timer's thread. It comes before calls that are repeated after it. */
+    /** Sends a message to the timer's thread. Calls that are repeated later see its effect. */
     private void tell(Runnable message) {
         try {
             timer.execute(message);
@@ -270,7 +270,7 @@ final class Calls implements AutoCloseable {
         Opened opened = connector.open(node);
         if (!hasConnected()) {
             tell(() -> onPartitions(opened.partitions()));
-            connected.join(); // callers that get an answer here count on the new route
+            connected.join(); // a caller that gets an answer expects the partitions to be known
         }
         route.leaders().onNode(node, opened.index());
         return opened.connection();

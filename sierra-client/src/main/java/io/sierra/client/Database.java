@@ -57,7 +57,7 @@ final class Database {
     /** Whether a framework ends transactions at their limit, with an exception of its own. */
     private final boolean endsAtLimit;
 
-    // Written by the threads that find them out first; all find the same.
+    // Any thread may write these, as all would write the same.
     @Published private volatile boolean isPrepared;
     @Published private volatile @Nullable Dialect dialect;
 

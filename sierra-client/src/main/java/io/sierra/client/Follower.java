@@ -178,7 +178,7 @@ final class Follower extends Subscription {
 
     @Override
     public void close() {
-        closing.countDown(); // first: the thread looks at it after it has published a connection
+        closing.countDown(); // first, so that the thread itself drops a later connection
         RespConnection open = connection;
         if (open != null) {
             open.close();

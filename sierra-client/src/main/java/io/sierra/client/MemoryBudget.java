@@ -15,7 +15,7 @@ final class MemoryBudget {
     /** Memory of an event without its payload, about. */
     private static final long EVENT_BYTES = 300;
 
-    /** Changes by other threads; about one for each event that is counted, at most. */
+    /** Changes by other threads. Bounded, as each counted event causes only one. */
     private final BlockingQueue<Runnable> messages = new LinkedBlockingQueue<>();
 
     private long bytes;

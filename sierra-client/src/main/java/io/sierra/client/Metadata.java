@@ -21,8 +21,8 @@ public final class Metadata {
     private final Supplier<Map<String, String>> source;
 
     /**
-     * Null until the first use. Threads that meet here each ask the source, with equal results; an
-     * unmodifiable map is safe to share, as its field is final.
+     * Null until the first use. Several threads may ask the source at once, and get equal maps.
+     * These are safe to share without a lock: an unmodifiable map has a final field.
      */
     private @Nullable Map<String, String> entries;
 

@@ -66,7 +66,7 @@ record Range(@Nullable String stream, @Nullable PartitionKey key, int partition)
     /**
      * The partition that has these events.
      *
-     * @param partitionOf tells that of a key
+     * @param partitionOf gives the partition of a key
      */
     int partitionIn(ToIntFunction<PartitionKey> partitionOf) {
         return key == null ? partition : partitionOf.applyAsInt(key);

@@ -30,7 +30,7 @@ final class Session {
 
     private final List<Pipeline> pipelines = new CopyOnWriteArrayList<>();
 
-    // Guarded by this: callers choose on their own threads, as an owner would cost a hand-over.
+    // Guarded by this. Callers choose on their own threads, which saves a hand-over.
     private @Nullable Pipeline reads;
     private final @Nullable Pipeline[] appends = new @Nullable Pipeline[APPEND_CONNECTIONS];
     private final int[] pipelineOf; // connection by partition, while appends are under way
@@ -218,7 +218,7 @@ final class Session {
         return pipelines.stream().mapToLong(pipeline -> pipeline.silentNanos(now)).max().orElse(0);
     }
 
-    /** Whether the node is to be asked for a sign of life, which is then taken for done. */
+    /** Whether the caller has to ask the node for a sign of life. Notes the time if so. */
     boolean isToBeAsked() {
         long now = System.nanoTime();
         boolean isDue =
