@@ -7,6 +7,7 @@ import io.sierra.cluster.partition.ReplicaLog;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import java.io.IOException;
@@ -118,8 +119,10 @@ final class StoredLog implements ReplicaLog {
         if (!isAtHand(index)) {
             return false;
         }
-        var _ = termAt(index); // known from now on, even if its segment gives way to another
-        return true;
+        // Known from now on, even if its segment gives way to another.
+        return !readToSend(index, /* maxBytes= */ 0).isEmpty()
+                || index > end.index()
+                || readFailure != null;
     }
 
     @Override
@@ -127,7 +130,7 @@ final class StoredLog implements ReplicaLog {
         List<Entry> entries =
                 recent.has(index)
                         ? recent.from(index, MESSAGE_BYTES)
-                        : read(index, MESSAGE_BYTES).stream()
+                        : readToSend(index, MESSAGE_BYTES).stream()
                                 .<Entry>map(ReplicatedEntry::new)
                                 .toList();
         return logs.hasErasures()
@@ -140,22 +143,47 @@ final class StoredLog implements ReplicaLog {
         return new ReplicatedEntry(logs.withoutErased(((ReplicatedEntry) entry).encoded()));
     }
 
-    /** Reads entries. A node that cannot read its own log can neither lead nor help others. */
+    /** Reads entries for a decision, which cannot wait for an archive that is away. */
     private List<EncodedEntry> read(long index, int maxBytes) {
+        try {
+            return readUnlessAway(index, maxBytes);
+        } catch (UnreachableException e) {
+            return fail(index, e.toString());
+        }
+    }
+
+    /** Reads entries for another node; none while the archive is away, and that node waits. */
+    private List<EncodedEntry> readToSend(long index, int maxBytes) {
+        try {
+            return readUnlessAway(index, maxBytes);
+        } catch (UnreachableException e) {
+            LOG.debug("partition {}: entry {} cannot be read now", partitionId, index, e);
+            return List.of();
+        }
+    }
+
+    /** A node that cannot read its own log can neither lead nor help others. */
+    private List<EncodedEntry> fail(long index, String reason) {
+        readFailure = "entry %d cannot be read: %s".formatted(index, reason);
+        LOG.error("partition {} takes no part any more: {}", partitionId, readFailure);
+        return List.of();
+    }
+
+    private List<EncodedEntry> readUnlessAway(long index, int maxBytes)
+            throws UnreachableException {
         if (readFailure != null || index > end.index()) {
             return List.of();
         }
-        List<EncodedEntry> read = List.of();
-        String reason = "it stands for entries that are lost";
+        List<EncodedEntry> read;
         try {
             read = logs.read(partitionId, index, maxBytes);
+        } catch (UnreachableException e) {
+            throw e;
         } catch (IOException e) {
-            reason = e.toString();
+            return fail(index, e.toString());
         }
         if (read.isEmpty()) {
-            readFailure = "entry %d cannot be read: %s".formatted(index, reason);
-            LOG.error("partition {} takes no part any more: {}", partitionId, readFailure);
-            return read;
+            return fail(index, "it stands for entries that are lost");
         }
         terms.note(index, read.getFirst().term());
         terms.note(read.getLast().logIndex(), read.getLast().term());

@@ -11,15 +11,26 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.SteppedReplica;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class StoredLogTest {
     private static final StreamId PERSON = StreamId.of("person");
@@ -55,6 +66,56 @@ final class StoredLogTest {
         log.onWritten(/* sharedIndex= */ 0);
         log.confirm(log.end().index());
         bucket.endBatch();
+    }
+
+    /** The mount goes after the entries were found, and before they are read. */
+    @ParameterizedTest(name = "asks for the term: {0}")
+    @ValueSource(booleans = {false, true})
+    void archivedEntries_areSent_whenTheArchiveIsBack(boolean asksForTerm) throws IOException {
+        MemoryDevice disk = new MemoryDevice();
+        MemoryDevice archive = new MemoryDevice();
+        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        FaultyDevice mount = new FaultyDevice(archive);
+        disk.mount("/mnt", mount);
+        InstantSource clock = () -> Instant.ofEpochMilli(nowMillis);
+        try (SteppedReplica replica =
+                SteppedReplica.open(disk, OPTIONS, SegmentLengths.DEFAULT, clock, random)) {
+            BucketStore bucket = replica.store().buckets().getFirst().store();
+            StoredLog writer = new StoredLog(0, bucket, /* recentBytes= */ 0);
+            bucket.onAppended(writer::noteAdded);
+            while (bucket.status().segments() < 3) {
+                append(bucket, writer, PERSON.defaultPartitionKey(), PERSON, new byte[4_000]);
+                while (replica.step(random)) {
+                    nowMillis++;
+                }
+            }
+            new Archiver(replica.store(), disk, new ArchiveOptions("/mnt", Duration.ZERO), clock)
+                    .moveWhatIsDue();
+            assertThat(bucket.archive().has(0)).isTrue();
+            StoredLog log = new StoredLog(0, bucket, /* recentBytes= */ 0);
+            awaitAtHand(log);
+
+            disk.mount("/mnt", null);
+            mount.faults().failFrom(Faults.Operation.READ, 1); // its open files stay stale
+            if (asksForTerm) {
+                assertThat(log.isTermAtHand(2)).isFalse();
+            } else {
+                assertThat(log.entriesFrom(2)).isEmpty();
+            }
+            assertThat(log.isAtHand(2)).isFalse();
+            disk.mount("/mnt", archive);
+            awaitAtHand(log);
+
+            assertThat(log.failure()).isNull();
+            assertThat(log.isTermAtHand(2)).isTrue();
+            assertThat(log.entriesFrom(2)).isNotEmpty();
+        }
+    }
+
+    private static void awaitAtHand(StoredLog log) {
+        while (!log.isAtHand(2)) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
     }
 
     /** The last entries of a leader are in its memory for as long as no others come. */

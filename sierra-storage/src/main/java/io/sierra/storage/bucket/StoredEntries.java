@@ -58,9 +58,9 @@ final class StoredEntries implements AutoCloseable {
             int partitionId, long logIndex, CompletableFuture<SegmentEntries> result) {}
 
     StoredEntries(int bucketId, BucketFiles files, ArchiveReads archive) {
-        this.archive = archive;
         this.bucketId = bucketId;
         this.files = files;
+        this.archive = archive;
         this.stepBytes = Math.min(MAX_STEP_BYTES, files.segmentSizeBytes() / MIN_STEPS);
     }
 
@@ -84,6 +84,8 @@ final class StoredEntries implements AutoCloseable {
                 return true;
             }
             searched = searched == null ? segment : searched;
+            return false;
+        } catch (UnreachableException _) {
             return false;
         } catch (IOException e) {
             LOG.debug("entry {} of partition {} is not found", logIndex, partitionId, e);
@@ -188,6 +190,7 @@ final class StoredEntries implements AutoCloseable {
      *
      * @param lastSegment number of the segment that is written to
      * @param writtenEnd end of the frames in it
+     * @throws UnreachableException if the archive has gone since they were {@link #isAtHand}
      */
     List<EncodedEntry> read(
             int partitionId, long logIndex, int maxBytes, int lastSegment, long writtenEnd)
@@ -195,7 +198,23 @@ final class StoredEntries implements AutoCloseable {
         SegmentEntries segment = knownSegmentWith(partitionId, logIndex, lastSegment);
         if (segment == null) {
             segment = findSegmentWith(partitionId, logIndex, lastSegment);
+            return read(segment, partitionId, logIndex, maxBytes, writtenEnd);
         }
+        try {
+            return read(segment, partitionId, logIndex, maxBytes, writtenEnd);
+        } catch (IOException e) {
+            if (!archive.areIn(segment.number())) {
+                throw e;
+            }
+            // Files of a lost mount fail even when it is back. A new pass tells damage from that.
+            forget(segment);
+            throw new UnreachableException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private List<EncodedEntry> read(
+            SegmentEntries segment, int partitionId, long logIndex, int maxBytes, long writtenEnd)
+            throws IOException {
         readUpTo(segment, endOf(segment, writtenEnd));
         List<EncodedEntry> entries = new ArrayList<>();
         long bytes = 0;
