@@ -21,6 +21,9 @@ final class StreamPageCodec {
         }
         out.code(page.hasMore() ? 1 : 0);
         page.goesOnAfter().ifPresent(out::streamId);
+        if (page.streams().stream().anyMatch(one -> one.events() != one.lastVersion() + 1)) {
+            page.streams().forEach(one -> out.number(one.events())); // older releases stop before
+        }
     }
 
     /**
@@ -42,6 +45,19 @@ final class StreamPageCodec {
         }
         Optional<StreamId> goesOnAfter =
                 in.code() == 0 ? Optional.empty() : Optional.of(in.streamId());
+        if (in.hasMore()) {
+            streams.replaceAll(stream -> withEvents(stream, in.number()));
+        }
         return new StreamPage(streams, goesOnAfter);
+    }
+
+    private static ListedStream withEvents(ListedStream stream, long events) {
+        return new ListedStream(
+                stream.streamId(),
+                stream.partitionKey(),
+                stream.partitionId(),
+                stream.lastVersion(),
+                stream.lastNanos(),
+                events);
     }
 }

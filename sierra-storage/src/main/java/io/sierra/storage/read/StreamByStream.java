@@ -48,7 +48,6 @@ final class StreamByStream {
         while (hasMore) {
             StreamPage page = reader.listStreams(rest, PAGE_STREAMS, watermarks);
             for (ListedStream stream : page.streams()) {
-
                 tally.add(1, by == EventGrouping.NONE ? stream.events() : read(stream, by, tally));
             }
             hasMore = page.hasMore();
