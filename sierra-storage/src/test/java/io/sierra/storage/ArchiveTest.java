@@ -26,6 +26,7 @@ import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.repair.RepairPlan;
@@ -33,6 +34,9 @@ import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -46,6 +50,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -309,6 +314,82 @@ final class ArchiveTest {
         disk = second;
         start();
         assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+    }
+
+    private String ownerFile() throws IOException {
+        return Markers.in(archive, "original").getFirst();
+    }
+
+    /** Both have the same path, as in containers. */
+    @Test
+    void erasure_inACopyOfTheDataDirectory_deletesNothingOfTheOriginal() throws IOException {
+        move();
+        List<String> files = copies();
+        store.close();
+        MemoryDevice original = disk;
+        startOn(original.copyOfFiles(), archive);
+
+        erase();
+
+        assertThat(store.eraseStatus(null).problem()).contains("another data directory", "cp -rL");
+        assertThat(move().problem()).contains("another data directory");
+        assertThat(copies()).isEqualTo(files);
+        store.close();
+        startOn(original, archive);
+        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(move().state()).isEqualTo("ok");
+    }
+
+    @Test
+    void erasure_inAStoreThatHasMoved_waitsUntilTheOwnerIsGivenUp() throws IOException {
+        move();
+        store.close();
+        startOn(disk.copyOfFiles(), archive);
+        erase();
+        assertThat(store.eraseStatus(null).problem())
+                .contains("delete " + MOUNT + "/" + ownerFile());
+
+        archive.delete(ownerFile());
+        carryOutErasures();
+
+        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        assertThat(Markers.in(archive, SECRET)).isEmpty();
+        assertThat(move().state()).isEqualTo("ok");
+        requireWhole(disk);
+        store.close();
+        startOn(disk.copyOfFiles(), archive);
+        assertThat(move().problem()).as("it has an owner again").contains("another data directory");
+    }
+
+    @Test
+    void copyMadeDuringAMove_keepsItsOwnFile() throws IOException {
+        MemoryDevice[] copy = {null};
+        FaultyDevice watched = new FaultyDevice(archive);
+        disk.mount(MOUNT, watched);
+        watched.faults().runBefore(Operation.READ, 1, () -> copy[0] = disk.copyOfFiles());
+        move();
+        store.close();
+        startOn(copy[0], archive);
+
+        assertThat(move().problem()).contains("another data directory", ".note");
+
+        assertThat(disk.linkTarget(StoreOnDisk.dataFile(0))).isEmpty();
+        assertThat(copies()).hasSize(2);
+    }
+
+    @Test
+    void identity_ofADirectory_lasts_andACopyInItsPlaceHasAnother(@TempDir Path home)
+            throws IOException {
+        Path buckets = home.resolve("buckets");
+        Files.createDirectories(buckets.resolve("0"));
+        String identity = FileDevice.open(home).identityOf("buckets");
+        Files.writeString(buckets.resolve("0/file"), "客户");
+        assertThat(FileDevice.open(home).identityOf("buckets")).isEqualTo(identity);
+
+        Path old = Files.move(buckets, home.resolve("old"));
+        Files.copy(old, buckets, StandardCopyOption.COPY_ATTRIBUTES);
+
+        assertThat(FileDevice.open(home).identityOf("buckets")).isNotEqualTo(identity);
     }
 
     /** Ends the process, or the power of both disks, before each operation. */

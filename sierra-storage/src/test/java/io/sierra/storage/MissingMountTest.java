@@ -129,11 +129,12 @@ final class MissingMountTest {
 
         try (EventStore store = open(copy)) {
             store.erase(StreamId.of("客户"), 0, Long.MAX_VALUE);
-            while (store.eraseStatus(null).waiting() > 0) {
-                assertThat(store.eraseStatus(null).problem()).isNull();
+            while (store.eraseStatus(null).problem() == null) {
+                assertThat(store.eraseStatus(null).waiting()).as("it is not erased").isOne();
                 store.bucket(0).requireInPlace();
                 background.settle(100);
             }
+            assertThat(store.eraseStatus(null).problem()).contains("another data directory");
         }
 
         try (EventStore store = open()) {

@@ -56,7 +56,6 @@ public final class Archiver implements AutoCloseable {
 
     private final EventStore store;
     private final Device device;
-
     private final ArchiveOptions options;
     private final InstantSource clock;
     private final CountDownLatch closing = new CountDownLatch(1);
@@ -89,7 +88,6 @@ public final class Archiver implements AutoCloseable {
     public Archiver(EventStore store, Device device, ArchiveOptions options, InstantSource clock) {
         this.store = store;
         this.device = device;
-
         this.options = options;
         this.clock = clock;
         this.status =
@@ -176,6 +174,9 @@ public final class Archiver implements AutoCloseable {
         status = status.withDue(due.size());
         for (Due next : due) {
             move(next);
+        }
+        for (BucketStore bucket : buckets) {
+            bucket.archive().requireOwner(); // last: a store that has moved must not fill its disk
         }
     }
 

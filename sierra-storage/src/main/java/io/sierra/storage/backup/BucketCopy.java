@@ -291,7 +291,6 @@ final class BucketCopy implements AutoCloseable {
         }
         target.device().rename(path, name);
         copiedFiles++;
-
         return new SegmentCopy(
                 bucketId, copy.segmentNumber(), name, copy.lengthBytes(), sha256, copy.damages());
     }

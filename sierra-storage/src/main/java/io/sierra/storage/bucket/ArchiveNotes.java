@@ -27,7 +27,7 @@ public final class ArchiveNotes {
         return segment.segmentNumber() + "-";
     }
 
-    private static String pathOf(SegmentId segment, ArchivedFile file) {
+    static String pathOf(SegmentId segment, ArchivedFile file) {
         return "%s/%s%08x%s"
                 .formatted(
                         directoryOf(segment.bucketId()),

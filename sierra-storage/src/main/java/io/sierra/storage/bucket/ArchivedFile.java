@@ -1,15 +1,12 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
@@ -22,7 +19,7 @@ import java.util.regex.Pattern;
  * that is never used again: object stores can neither rename nor change a file.
  *
  * <pre>
- * ARCHIVE/STORE_ID-HASH/data-directory                     path of the store that writes here
+ * ARCHIVE/STORE_ID-HASH/data-directory                     its {@link ArchiveOwner}
  * ARCHIVE/STORE_ID-HASH/BUCKET-SEGMENT-LENGTH-RANDOM.evts  a copy
  * </pre>
  *
@@ -30,22 +27,15 @@ import java.util.regex.Pattern;
  */
 record ArchivedFile(String target) {
     private static final int CHUNK_BYTES = 1 << 20;
-    private static final String OWNER = "data-directory";
     private static final Pattern NAME =
             Pattern.compile("\\d{5}-\\d{10}-(\\d{1,18})-\\p{XDigit}{16}\\.evts");
 
     /** Chooses the name of a new copy, and makes the store's directory in the archive. */
     static ArchivedFile in(Device archive, BucketFiles files, SegmentId segment, long lengthBytes)
             throws IOException {
-        String owner = files.device().describe("");
-        String directory = "%s-%08x".formatted(files.storeId(), owner.hashCode());
+        int owner = ArchiveOwner.of(files.device()).hashCode();
+        String directory = "%s-%08x".formatted(files.storeId(), owner);
         archive.createDirectories(directory);
-        if (!archive.exists(directory + "/" + OWNER)) {
-            try (DeviceFile file = archive.create(directory + "/" + OWNER)) {
-                file.write(ByteBuffer.wrap(owner.getBytes(StandardCharsets.UTF_8)), 0);
-                file.sync();
-            }
-        }
         return new ArchivedFile(
                 archive.describe(
                         String.format(
@@ -66,9 +56,14 @@ record ArchivedFile(String target) {
         return target.substring(nameStart());
     }
 
+    /** Path of its directory. */
+    String directoryPath() {
+        return target.substring(0, Math.max(1, nameStart() - 1));
+    }
+
     /** Its directory, which an empty mount point lacks: so no file is taken for deleted there. */
     private Device directory(Device store) throws IOException {
-        return store.outside(target.substring(0, Math.max(1, nameStart() - 1)));
+        return store.outside(directoryPath());
     }
 
     /** Length that its name tells, so that nobody asks the archive; 0 if it was named by hand. */
@@ -144,28 +139,21 @@ record ArchivedFile(String target) {
         directory.syncDirectory("");
     }
 
-    /** Deletes it for good, unless the store is a copy of one that still needs it. */
-    void delete(Device store, SegmentId segment) throws IOException {
-        Device directory = directory(store);
-        if (!isNeededByOwner(store, directory, segment)) {
-            directory.delete(name());
-            directory.syncDirectory("");
+    /**
+     * Returns if a store may delete it. One that was named by hand has no owner.
+     *
+     * @param remedy for a copy of its {@link ArchiveOwner}
+     */
+    void requireOwner(Device store, String remedy) throws IOException {
+        if (NAME.matcher(name()).matches()) {
+            ArchiveOwner.require(store, directory(store), remedy);
         }
     }
 
-    private boolean isNeededByOwner(Device store, Device directory, SegmentId segment)
-            throws IOException {
-        if (!directory.exists(OWNER)) {
-            return false;
-        }
-        String owner = new String(AtomicFile.read(directory, OWNER), StandardCharsets.UTF_8);
-        if (owner.isEmpty() || owner.indexOf(0) >= 0) {
-            return false; // a crash has cut the file
-        }
-        try {
-            return isLinkedIn(store.outside(owner), segment);
-        } catch (UnreachableException _) {
-            return false; // the store was moved
-        }
+    /** Deletes it for good. Only for its {@linkplain #requireOwner owner}. */
+    void delete(Device store) throws IOException {
+        Device directory = directory(store);
+        directory.delete(name());
+        directory.syncDirectory("");
     }
 }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>Whoever replaces a link {@linkplain ArchiveNotes#beforeReplacing notes} its target first,
- * which is deleted by the same rule.
+ * which is deleted by the same rule, and only by its {@link ArchiveOwner}.
  */
 public final class BucketArchive {
     private static final Logger LOG = LoggerFactory.getLogger(BucketArchive.class);
@@ -37,12 +37,16 @@ public final class BucketArchive {
     /** Pause between two looks whether a wait is still wanted. */
     private static final long LOOK_MILLIS = 100;
 
+    /** Remedy for a copy of a data directory that has the links of the original. */
+    private static final String COPY_WITHOUT_LINKS = "stop it and copy it again with cp -rL";
+
     private final int bucketId;
     private final BucketFiles files;
     private final Device device;
 
-    /** Lengths of the archived files, by the numbers of their segments. */
-    private final ConcurrentNavigableMap<Integer, Long> archived = new ConcurrentSkipListMap<>();
+    /** Archived files, by the numbers of their segments. */
+    private final ConcurrentNavigableMap<Integer, ArchivedFile> archived =
+            new ConcurrentSkipListMap<>();
 
     /** Segments whose file somebody is about to replace; under the lock. */
     private final Set<Integer> held = new HashSet<>();
@@ -81,10 +85,7 @@ public final class BucketArchive {
     private void lookAtLink(SegmentId segment) throws IOException {
         device.linkTarget(segment.dataFile())
                 .ifPresentOrElse(
-                        target ->
-                                archived.put(
-                                        segment.segmentNumber(),
-                                        new ArchivedFile(target).lengthBytes()),
+                        target -> archived.put(segment.segmentNumber(), new ArchivedFile(target)),
                         () -> archived.remove(segment.segmentNumber()));
     }
 
@@ -105,7 +106,7 @@ public final class BucketArchive {
 
     /** Number of the first segment behind all archived ones. */
     int end() {
-        Map.Entry<Integer, Long> last = archived.lastEntry();
+        Map.Entry<Integer, ArchivedFile> last = archived.lastEntry();
         return last == null ? 0 : last.getKey() + 1;
     }
 
@@ -116,7 +117,7 @@ public final class BucketArchive {
 
     /** Length of their files. */
     public long lengthBytes() {
-        return archived.values().stream().mapToLong(Long::longValue).sum();
+        return archived.values().stream().mapToLong(ArchivedFile::lengthBytes).sum();
     }
 
     /** Waits until nobody else is about to replace a segment's file. */
@@ -162,6 +163,7 @@ public final class BucketArchive {
         try (DeviceFile opened = device.openForReading(segment.dataFile())) {
             DeviceFile source = opened.stored();
             copy = ArchivedFile.in(archive.open(), files, segment, source.size());
+            copy.requireOwner(device, COPY_WITHOUT_LINKS);
             change(() -> ArchiveNotes.add(device, segment, copy));
             try {
                 copy.write(device, source, isCancelled);
@@ -181,7 +183,7 @@ public final class BucketArchive {
 
     private void discardAfter(IOException failure, SegmentId segment, ArchivedFile copy) {
         try {
-            copy.delete(device, segment);
+            copy.delete(device);
             change(() -> ArchiveNotes.remove(device, segment, copy));
         } catch (IOException e) {
             failure.addSuppressed(e);
@@ -230,10 +232,12 @@ public final class BucketArchive {
         for (ArchivedFile copy : ArchiveNotes.of(device, segment)) {
             ArchiveNotes.syncLink(device, segment); // or a link may come back without its target
             if (!copy.isLinkedIn(device, segment)) {
+                copy.requireOwner(
+                        device, "delete " + device.describe(ArchiveNotes.pathOf(segment, copy)));
                 if (isWhole(copy, segment, isCancelled)) {
                     link(segment, copy); // a snapshot of this store may have gone on, and linked it
                 } else {
-                    copy.delete(device, segment);
+                    copy.delete(device);
                 }
             }
             change(() -> ArchiveNotes.remove(device, segment, copy));
@@ -252,6 +256,28 @@ public final class BucketArchive {
                 copy.sync(device);
             }
             return isWhole;
+        }
+    }
+
+    /** Fails if archived files belong to another data directory, which may delete them. */
+    public void requireOwner() throws IOException {
+        Set<String> directories = new HashSet<>();
+        for (ArchivedFile file : archived.values()) {
+            if (directories.add(file.directoryPath())) {
+                file.requireOwner(device, COPY_WITHOUT_LINKS);
+            }
+        }
+    }
+
+    /**
+     * To be called before a segment is written again.
+     *
+     * @throws IOException if its old file could not be deleted afterwards
+     */
+    void beforeErasing(int segmentNumber) throws IOException {
+        ArchivedFile file = archived.get(segmentNumber);
+        if (file != null) {
+            file.requireOwner(device, COPY_WITHOUT_LINKS);
         }
     }
 

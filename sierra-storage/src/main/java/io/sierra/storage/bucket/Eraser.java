@@ -466,6 +466,7 @@ final class Eraser implements AutoCloseable {
                             .restingUnless(task::isClosed);
             boolean isNeeded = eraser.isNeeded(open(segment), end.dataEnd());
             if (isNeeded) {
+                archive.beforeErasing(segmentNumber);
                 write(eraser, segment, end.dataEnd());
                 ArchiveNotes.beforeReplacing(files.device(), segment);
                 files.device().rename(temporaryPath, segment.dataFile());

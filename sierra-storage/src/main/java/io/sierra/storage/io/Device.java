@@ -118,6 +118,16 @@ public interface Device extends AutoCloseable {
         throw new UnreachableException(directory + " cannot be reached from " + describe(""));
     }
 
+    /**
+     * Text that tells a directory from a copy of its files, also from one with the same path on
+     * another machine. A copy of the whole disk under the same path has the same.
+     *
+     * @param directory whose names never change
+     */
+    default String identityOf(String directory) throws IOException {
+        return describe(directory);
+    }
+
     /** Makes the names in a directory durable. The store's own directory is {@code ""}. */
     void syncDirectory(String directory) throws IOException;
 

@@ -263,6 +263,18 @@ public final class FileDevice implements Device {
         return new FileDevice(path, blockSize);
     }
 
+    /** Leaves the number of the disk out: a restart of the machine may change it. */
+    @Override
+    public String identityOf(String path) throws IOException {
+        Path found = resolveDirectory(path);
+        boolean hasInodes = found.getFileSystem().supportedFileAttributeViews().contains("unix");
+        return "%s, inode %s, made at %s"
+                .formatted(
+                        describe(path),
+                        hasInodes ? Files.getAttribute(found, "unix:ino") : "unknown",
+                        Files.readAttributes(found, BasicFileAttributes.class).creationTime());
+    }
+
     @Override
     public void syncDirectory(String path) throws IOException {
         force(resolveDirectory(path));

@@ -109,6 +109,11 @@ public final class FaultyDevice implements Device {
     }
 
     @Override
+    public String identityOf(String directory) throws IOException {
+        return device.identityOf(directory);
+    }
+
+    @Override
     public Optional<String> linkTarget(String path) throws IOException {
         faults.requireRunning();
         return device.linkTarget(path);

@@ -30,6 +30,7 @@ public final class MemoryDevice implements Device {
     /** Other disks by the names of their directories; a crash or a copy has none. */
     private final Map<String, Device> mounts = new ConcurrentHashMap<>();
 
+    private String identity = "original";
     private boolean locked;
     private volatile boolean crashed;
 
@@ -78,6 +79,18 @@ public final class MemoryDevice implements Device {
     /** Another disk with the same files, everything on it synced. */
     public synchronized MemoryDevice copy() {
         return new MemoryDevice(names.copy());
+    }
+
+    /** A copy as {@code cp -a} makes it on another machine. A crash makes it the original. */
+    public MemoryDevice copyOfFiles() {
+        MemoryDevice copy = copy();
+        copy.identity = "copy of " + identity;
+        return copy;
+    }
+
+    @Override
+    public String identityOf(String directory) {
+        return identity;
     }
 
     /**
