@@ -14,6 +14,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.SharedThreads;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,10 @@ final class ReadService implements AutoCloseable {
     private final Sender sender;
     private final int partitionCount;
     private final ThreadPoolExecutor threads;
+    private final ExecutorService archiveThreads =
+            SharedThreads.newArchiveThreads(
+                    Thread.ofPlatform().daemon().name("sierra-archive-remote-read-", 0).factory(),
+                    MAX_WAITING);
 
     /** Threads of questions whose answers wait for other nodes, and must not hold up reads. */
     private final ExecutorService waiting = Executors.newVirtualThreadPerTaskExecutor();
@@ -129,9 +134,16 @@ final class ReadService implements AutoCloseable {
             answerLater(node, number, question);
             return;
         }
+        SharedThreads.run(() -> answer(node, number, question));
+    }
+
+    private void answer(int node, long number, Question question) {
         MessageWriter out;
         try {
             out = answerTo(question, number);
+        } catch (SharedThreads.InArchiveException _) {
+            answerFromArchive(node, number, question);
+            return;
         } catch (IOException e) {
             LOG.warn("a read of node {} has failed: {}", node, e.toString());
             out = notHere(number, String.valueOf(e.getMessage()));
@@ -140,6 +152,14 @@ final class ReadService implements AutoCloseable {
             out = notHere(number, e.toString());
         }
         send(node, out);
+    }
+
+    private void answerFromArchive(int node, long number, Question question) {
+        try {
+            archiveThreads.execute(() -> answer(node, number, question));
+        } catch (RejectedExecutionException _) {
+            send(node, notHere(number, "it has too much to read in its archive"));
+        }
     }
 
     private void answerLater(int node, long number, Question question) {
@@ -319,8 +339,10 @@ final class ReadService implements AutoCloseable {
     public void close() {
         threads.shutdown();
         waiting.shutdown();
+        archiveThreads.shutdown();
         try {
             var _ = threads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+            var _ = archiveThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
             var _ = waiting.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

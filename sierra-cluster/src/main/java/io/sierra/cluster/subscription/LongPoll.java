@@ -8,6 +8,7 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.PartitionUnreachableException;
+import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.read.TextSearch;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -160,6 +161,9 @@ public final class LongPoll {
         private long taken;
         private int leftOut;
 
+        /** Whether the read of that source has stopped before the archive. */
+        private boolean hasStopped;
+
         Worker(
                 Executor executor,
                 EventFilter filter,
@@ -167,7 +171,7 @@ public final class LongPoll {
                 long count,
                 boolean tellsNext,
                 PollListener listener) {
-            super(executor);
+            super(executor, owner.archiveThreads());
             this.filter = filter;
             boolean isAfterFilter = search.isAfterFilter() && !search.text().isEmpty();
             this.selection = EventSelection.ALL.containing(isAfterFilter ? "" : search.text());
@@ -183,7 +187,7 @@ public final class LongPoll {
                 return;
             }
             try {
-                look();
+                read(this::look);
             } catch (PartitionUnreachableException e) {
                 end(new Failure.PartitionUnreachable(e.partitionId()));
             } catch (OlderReleaseException e) {
@@ -216,14 +220,25 @@ public final class LongPoll {
         /** Reads a source; returns false if others should get their turn before it is read on. */
         private boolean read(Entry watched) throws IOException {
             current = watched;
-            taken = 0;
+            taken = hasStopped ? taken : 0;
+            hasStopped = false;
             leftOut = 0;
-            boolean hasBegun = watched.source.begin(reader);
-            assert hasBegun : "a poll looks for no time";
-            boolean hasMore =
-                    selection.isEverything()
-                            ? watched.source.read(reader, this::onEvent)
-                            : watched.source.readSelected(reader, selection, this::onEvent);
+            boolean hasMore;
+            try {
+                boolean hasBegun = watched.source.begin(reader);
+                assert hasBegun : "a poll looks for no time";
+                hasMore =
+                        selection.isEverything()
+                                ? watched.source.read(reader, this::onEvent)
+                                : watched.source.readSelected(reader, selection, this::onEvent);
+            } catch (SharedThreads.InArchiveException e) {
+                if (full || taken == count) {
+                    return true; // it has only looked whether there is more
+                }
+                hasStopped = true;
+                looked--;
+                throw e;
+            }
             boolean isFinished = !hasMore || full || taken == count;
             if (!isFinished) {
                 unfinished.add(watched);

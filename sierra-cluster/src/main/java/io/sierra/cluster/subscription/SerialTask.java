@@ -1,5 +1,7 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.storage.read.SharedThreads;
+import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -20,10 +22,45 @@ abstract class SerialTask implements Runnable {
     }
 
     private final Executor executor;
+    private final Executor archiveThreads;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
 
+    /** Whether the run that is under way or due is on one of {@link #archiveThreads}. */
+    private boolean isInArchive;
+
+    /** Whether the next run has to be. */
+    private boolean needsArchive;
+
     SerialTask(Executor executor) {
+        this(executor, executor);
+    }
+
+    /** A task whose {@link #read} may go on in other threads. */
+    SerialTask(Executor executor, Executor archiveThreads) {
         this.executor = executor;
+        this.archiveThreads = archiveThreads;
+    }
+
+    /** Reading of the log that can go on wherever it has stopped. */
+    protected interface Reading {
+        void goOn() throws IOException;
+    }
+
+    /** Reads within {@link #work}. If it comes to the archive, another run follows there. */
+    protected final void read(Reading reading) throws IOException {
+        if (isInArchive) {
+            reading.goOn();
+            return;
+        }
+        try {
+            SharedThreads.call(() -> {
+                reading.goOn();
+                return null;
+            });
+        } catch (SharedThreads.InArchiveException _) {
+            needsArchive = true;
+            signal();
+        }
     }
 
     /** Does the work; bounded, so that others get their turn: it may signal itself to go on. */
@@ -78,8 +115,10 @@ abstract class SerialTask implements Runnable {
     }
 
     private void enqueue() {
+        isInArchive = needsArchive;
+        needsArchive = false;
         try {
-            executor.execute(this);
+            (isInArchive ? archiveThreads : executor).execute(this);
         } catch (RejectedExecutionException _) {
             // The threads have ended, and with them every subscription: no retry is needed.
             state.set(State.RUNNING_AND_SIGNALLED);

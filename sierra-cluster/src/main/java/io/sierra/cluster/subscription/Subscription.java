@@ -7,6 +7,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionUnreachableException;
+import io.sierra.storage.read.SharedThreads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -267,7 +268,9 @@ public final class Subscription implements Feed {
                 Function<int[], Executor> threads,
                 SubscriptionSettings settings,
                 SourcePositions positions) {
-            super(task -> threads.apply(sources.partitionIds()).execute(task));
+            super(
+                    task -> threads.apply(sources.partitionIds()).execute(task),
+                    owner.archiveThreads());
             this.positions = positions;
             this.tellsCaughtUp = settings.tellsCaughtUp();
             this.heartbeat =
@@ -300,7 +303,7 @@ public final class Subscription implements Feed {
                 if (!tasks.isEmpty()) {
                     runTasks();
                 } else if (sources.size() > 0) {
-                    deliver();
+                    read(this::deliver);
                 }
             } catch (IOException | RuntimeException | Error e) {
                 failBecauseOf(e);
@@ -497,6 +500,10 @@ public final class Subscription implements Feed {
             boolean more;
             try {
                 more = source.read(reader, visitor);
+            } catch (SharedThreads.InArchiveException e) {
+                sources.queue(watched);
+                full = false; // the end of this turn flushes
+                throw e;
             } catch (IOException e) {
                 if (isHandingOver
                         || !(outlivesFailures || e instanceof PartitionUnreachableException)) {

@@ -2,6 +2,7 @@ package io.sierra.cluster.subscription;
 
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventReader;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,9 @@ interface SubscriptionOwner {
     EventReader reader();
 
     Tails tails();
+
+    /** Threads that may wait for the archive. */
+    Executor archiveThreads();
 
     Connectivity connectivity();
 

@@ -13,6 +13,7 @@ import io.sierra.protocol.command.Command.SubscribeStreams;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.SharedThreads;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,11 @@ public final class Subscriptions implements AutoCloseable {
     private final ExecutorService patientThreads =
             Executors.newThreadPerTaskExecutor(
                     Thread.ofVirtual().name("sierra-distant-subscription").factory());
+
+    /** Its queue has each subscription and poll once at most. */
+    private final ExecutorService archiveThreads =
+            SharedThreads.newArchiveThreads(
+                    daemons("sierra-archive-subscription-"), Integer.MAX_VALUE);
 
     private final ScheduledThreadPoolExecutor timer;
     private final Tails tails;
@@ -328,9 +334,11 @@ public final class Subscriptions implements AutoCloseable {
         timer.shutdownNow();
         threads.shutdown();
         patientThreads.shutdown();
+        archiveThreads.shutdown();
         try {
             // The files are closed next, and a read must not be under way then.
             threads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+            archiveThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
             patientThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -399,6 +407,11 @@ public final class Subscriptions implements AutoCloseable {
         @Override
         public EventReader reader() {
             return reader;
+        }
+
+        @Override
+        public Executor archiveThreads() {
+            return archiveThreads;
         }
 
         @Override

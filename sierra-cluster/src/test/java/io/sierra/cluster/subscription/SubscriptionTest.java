@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -54,6 +55,13 @@ final class SubscriptionTest {
         @Override
         public EventReader reader() {
             return log;
+        }
+
+        @Override
+        public Executor archiveThreads() {
+            return _ -> {
+                throw new AssertionError("nothing is archived");
+            };
         }
 
         @Override

@@ -194,7 +194,7 @@ public final class AuthorizedReader implements EventReader {
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
-        if (!Thread.currentThread().isVirtual()) {
+        if (!LongRead.hasOwnThread()) {
             throw new ElsewhereException(); // the check of many streams may take long
         }
         if ((prefix.length > 0 && by != EventGrouping.NONE) || !user.seesEveryStream()) {
@@ -215,7 +215,7 @@ public final class AuthorizedReader implements EventReader {
         if (pages > MAX_PAGES) {
             throw new IOException("too many streams were looked at: say more with PREFIX");
         }
-        if (!Thread.currentThread().isVirtual()) {
+        if (!LongRead.hasOwnThread()) {
             throw new ElsewhereException();
         }
     }
@@ -223,7 +223,7 @@ public final class AuthorizedReader implements EventReader {
     private final class Scan {
         private final StreamNameBuffer name = new StreamNameBuffer();
         private final EventVisitor visitor;
-        private final boolean hasOwnThread = Thread.currentThread().isVirtual();
+        private final boolean hasOwnThread = LongRead.hasOwnThread();
         private boolean hasGivenUp;
         private long missing;
         private long hiddenInRow;

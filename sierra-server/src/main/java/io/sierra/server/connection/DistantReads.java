@@ -1,13 +1,17 @@
 package io.sierra.server.connection;
 
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.sierra.storage.read.LongRead;
+import io.sierra.storage.read.SharedThreads;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out reads that have to ask other nodes. Each read has a thread of its own, so that a slow
- * node delays no other read.
+ * Carries out reads that have to ask other nodes, or to read the archive. Each read has a thread of
+ * its own, so that a slow node delays no other read; those of the archive wait only for each other.
  */
 final class DistantReads {
     private static final Logger LOG = LoggerFactory.getLogger(DistantReads.class);
@@ -15,6 +19,7 @@ final class DistantReads {
     private final ReadExecutor executor;
     private final MemoryBudget memory;
     private final Semaphore places;
+    private final ExecutorService archiveThreads;
 
     /**
      * Reads with this executor, which may wait.
@@ -25,6 +30,9 @@ final class DistantReads {
         this.executor = executor;
         this.memory = memory;
         this.places = new Semaphore(max);
+        this.archiveThreads =
+                SharedThreads.newArchiveThreads(
+                        new DefaultThreadFactory("sierra-archive-reader", true), max);
     }
 
     /** Carries a read out, or refuses it; its connection is told in either case. */
@@ -32,24 +40,48 @@ final class DistantReads {
         if (places.tryAcquire()) {
             Thread.ofVirtual()
                     .name("sierra-distant-read")
-                    .start(() ->
-                            LongRead.run(read.connection()::hasClientLeft, () -> execute(read)));
+                    .start(() -> {
+                        try {
+                            SharedThreads.run(() -> executeAsLongRead(read));
+                        } finally {
+                            places.release();
+                        }
+                    });
         } else {
             ReaderPool.refuse(read);
         }
     }
 
+    /** The same for a read that needs the archive. */
+    void submitToArchive(PendingRead read) {
+        try {
+            archiveThreads.execute(() -> executeAsLongRead(read));
+        } catch (RejectedExecutionException _) {
+            ReaderPool.refuse(read);
+        }
+    }
+
+    private void executeAsLongRead(PendingRead read) {
+        LongRead.run(read.connection()::hasClientLeft, () -> execute(read));
+    }
+
     private void execute(PendingRead read) {
         try {
             memory.awaitRoom();
-            var _ = executor.execute(read); // asks other nodes where it has to
+            if (executor.execute(read) == ReadExecutor.Outcome.IN_ARCHIVE) {
+                submitToArchive(read);
+                return;
+            }
             CompletionQueue completions = read.connection().completions();
             completions.completed(read);
             completions.flush();
         } catch (RuntimeException | Error e) {
             LOG.error("{} has no reply", read.command().name(), e);
-        } finally {
-            places.release();
         }
+    }
+
+    /** Ends the threads after what has been submitted; waits for none. */
+    void close() {
+        archiveThreads.shutdown();
     }
 }

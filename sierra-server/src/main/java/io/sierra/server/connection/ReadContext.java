@@ -51,7 +51,7 @@ public record ReadContext(
         if (parts <= PATIENCE_PARTS) {
             return;
         }
-        if (!Thread.currentThread().isVirtual()) {
+        if (!LongRead.hasOwnThread()) {
             throw new ElsewhereException();
         }
         LongRead.requireWanted();

@@ -17,6 +17,7 @@ import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.ReadAhead;
+import io.sierra.storage.read.SharedThreads;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -73,12 +74,18 @@ final class ReadExecutor {
         }
     }
 
-    /**
-     * Gives the read its result. Corruption and the like fail this read and nothing else.
-     *
-     * @return false if it has none, because another node has to be asked and this reader asks none
-     */
-    boolean execute(PendingRead read) {
+    /** End of an attempt to carry a read out. */
+    enum Outcome {
+        /** The read has its result. */
+        DONE,
+        /** It has to ask another node, or takes long. */
+        ELSEWHERE,
+        /** It has to read the archive. */
+        IN_ARCHIVE
+    }
+
+    /** Gives the read its result. Corruption and the like fail this read and nothing else. */
+    Outcome execute(PendingRead read) {
         Frames out = null;
         try {
             int longFromBytes = memory.longReplyBytes();
@@ -87,10 +94,12 @@ final class ReadExecutor {
             read.read().answer(context, new RespWriter(out, read.version(), longFromBytes));
             requireService(read.partitionId());
             read.succeed(out);
-            return true;
         } catch (ElsewhereException _) {
             release(out);
-            return false;
+            return Outcome.ELSEWHERE;
+        } catch (SharedThreads.InArchiveException _) {
+            release(out);
+            return Outcome.IN_ARCHIVE;
         } catch (RefusedException e) {
             release(out);
             read.fail(e.text());
@@ -103,7 +112,7 @@ final class ReadExecutor {
             log(read, e);
             read.fail(ErrorReplies.of(failureOf(e)));
         }
-        return true;
+        return Outcome.DONE;
     }
 
     private static void release(@Nullable Frames out) {

@@ -3,6 +3,7 @@ package io.sierra.server.connection;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.sierra.cluster.Node;
+import io.sierra.storage.read.SharedThreads;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -45,7 +46,7 @@ final class ReaderPool implements AutoCloseable {
         // Netty's threads: others get no cache of the buffer pool.
         var factory = new DefaultThreadFactory("sierra-reader", true);
         for (int i = 0; i < options.readerThreads(); i++) {
-            factory.newThread(this::run).start();
+            factory.newThread(() -> SharedThreads.run(this::run)).start();
         }
     }
 
@@ -79,6 +80,7 @@ final class ReaderPool implements AutoCloseable {
     @Override
     public void close() {
         queue.close();
+        distant.close();
     }
 
     private void run() {
@@ -122,10 +124,10 @@ final class ReaderPool implements AutoCloseable {
     /** Keeps a defect or a lack of memory from ending the other reads and this thread. */
     private void execute(PendingRead read) {
         try {
-            if (executor.execute(read)) {
-                read.connection().completions().completed(read);
-            } else {
-                distant.submit(read);
+            switch (executor.execute(read)) {
+                case DONE -> read.connection().completions().completed(read);
+                case ELSEWHERE -> distant.submit(read);
+                case IN_ARCHIVE -> distant.submitToArchive(read);
             }
         } catch (RuntimeException | Error e) {
             LOG.error("{} has no reply", read.command().name(), e);

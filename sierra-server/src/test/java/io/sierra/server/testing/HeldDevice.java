@@ -6,22 +6,39 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 
-/** A directory in which files of some names are not created before a gate is open. */
+/** A directory in which files of some names are not created, or not read, before a gate is open. */
 public final class HeldDevice {
     private HeldDevice() {}
 
     /** Holds up the creation of files with this part in their path. */
     public static Device open(Path directory, String pathPart, Gate gate) throws IOException {
+        return open(directory, "create", path -> path.contains(pathPart), gate);
+    }
+
+    /** Holds up the reading of archived files. */
+    public static Device withHeldArchive(Path directory, Gate gate) throws IOException {
+        return open(
+                directory,
+                "openForReading",
+                path -> Files.isSymbolicLink(directory.resolve(path)),
+                gate);
+    }
+
+    private static Device open(
+            Path directory, String methodName, Predicate<String> isHeld, Gate gate)
+            throws IOException {
         Device device = FileDevice.open(directory);
         return (Device)
                 Proxy.newProxyInstance(
                         Device.class.getClassLoader(),
                         new Class<?>[] {Device.class},
                         (_, method, arguments) -> {
-                            if (method.getName().equals("create")
-                                    && arguments[0].toString().contains(pathPart)) {
+                            if (method.getName().equals(methodName)
+                                    && isHeld.test(arguments[0].toString())) {
                                 gate.pass();
                             }
                             return call(device, method, arguments);

@@ -77,7 +77,7 @@ public final class BucketReader {
 
     /** A cursor over this bucket's frames. */
     public FrameCursor cursor() {
-        return new FrameCursor(files, erasures, onDamagedFrame, ArchivedFrames.NONE);
+        return new FrameCursor(files, erasures, onDamagedFrame, archived, /* isOfWriter= */ false);
     }
 
     /** Sets the frames that are in an archive. */
@@ -87,7 +87,7 @@ public final class BucketReader {
 
     /** A cursor for the bucket's thread: a move fails rather than wait for an archive. */
     public FrameCursor cursorOfWriter() {
-        return new FrameCursor(files, erasures, onDamagedFrame, archived);
+        return new FrameCursor(files, erasures, onDamagedFrame, archived, /* isOfWriter= */ true);
     }
 
     /**

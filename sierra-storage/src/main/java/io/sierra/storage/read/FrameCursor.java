@@ -35,6 +35,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private final Erasures erasures;
     private final LongConsumer onDamagedFrame;
     private final ArchivedFrames archived;
+    private final boolean isOfWriter;
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
 
@@ -61,17 +62,19 @@ public final class FrameCursor implements EventView, AutoCloseable {
      *
      * @param erasures whose events nobody gets to see, though they may be in the files
      * @param onDamagedFrame is told the {@link FrameLocation} of a frame that is not as written
-     * @param archived frames that it does not wait for
+     * @param isOfWriter whether it is for the bucket's thread, which waits for no archived frame
      */
     FrameCursor(
             DataFiles files,
             Erasures erasures,
             LongConsumer onDamagedFrame,
-            ArchivedFrames archived) {
-        this.archived = archived;
+            ArchivedFrames archived,
+            boolean isOfWriter) {
         this.files = files;
         this.erasures = erasures;
         this.onDamagedFrame = onDamagedFrame;
+        this.archived = archived;
+        this.isOfWriter = isOfWriter;
     }
 
     /**
@@ -81,7 +84,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * @throws CorruptSegmentException if the frame is not as written
      */
     public FrameReader moveTo(long location) throws IOException {
-        archived.requireAtHand(location);
+        if (isOfWriter) {
+            archived.requireAtHand(location);
+        }
         try {
             return moveTo(
                     FrameLocation.segmentNumber(location), FrameLocation.fileOffset(location));
@@ -190,6 +195,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     private FrameReader openSegment(int segmentNumber) throws IOException {
         close();
+        if (archived.areIn(segmentNumber)) {
+            SharedThreads.requireNone();
+        }
         DataFile file = files.of(segmentNumber);
         MappingCache.Lease newLease = file.mapped().acquire();
         FrameReader reader =

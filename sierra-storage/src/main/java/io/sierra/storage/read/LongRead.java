@@ -26,6 +26,11 @@ public final class LongRead {
         ScopedValue.where(IS_ABANDONED, isAbandoned).run(read);
     }
 
+    /** Whether this thread may spend long on one read: it holds up no others. */
+    public static boolean hasOwnThread() {
+        return Thread.currentThread().isVirtual() || IS_ABANDONED.isBound();
+    }
+
     /** Whether nobody waits for the read of this thread; never outside of {@link #run}. */
     public static boolean isAbandoned() {
         return IS_ABANDONED.isBound() && IS_ABANDONED.get().getAsBoolean();

@@ -6,6 +6,7 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.storage.read.CountRefusedException;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventCounts;
+import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
@@ -35,7 +36,7 @@ public final class StreamLists {
     public static EventCounts count(String prefix, EventGrouping by, ReadContext context)
             throws IOException {
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
-        if (utf8.length > 0 && !Thread.currentThread().isVirtual()) {
+        if (utf8.length > 0 && !LongRead.hasOwnThread()) {
             throw new ElsewhereException(); // there may be many streams to look at
         }
         try {
