@@ -130,7 +130,8 @@ public final class FileDevice implements Device {
     private @Nullable DeviceFile openUncached(String path, OpenOption... options) {
         try {
             long bytes = blockSize.of(resolve(path));
-            return bytes > MAX_BLOCK_BYTES ? null : openChannel(path, (int) bytes, options);
+            boolean isUsable = bytes > 0 && bytes <= MAX_BLOCK_BYTES; // a FUSE mount may say 0
+            return isUsable ? openChannel(path, (int) bytes, options) : null;
         } catch (UnsupportedOperationException | IOException _) {
             return null; // any other cause shows when it is tried without this option
         }

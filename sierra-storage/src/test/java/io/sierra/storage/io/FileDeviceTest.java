@@ -53,6 +53,17 @@ class FileDeviceTest extends DeviceContract {
         }
     }
 
+    /** A FUSE mount may say so. */
+    @Test
+    void uncachedFiles_ifBlocksHaveNoSize_goThroughTheCache() throws IOException {
+        Files.writeString(directory.resolve("a"), "hello");
+        try (Device device = FileDevice.open(directory, _ -> 0);
+                DeviceFile file = device.openUncachedForReading("a")) {
+            assertThat(file.blockBytes()).isEqualTo(1);
+            assertThat(Bytes.read(file, 0, 5)).isEqualTo("hello");
+        }
+    }
+
     /** A failed look-up of a segment must not mean that it never existed. */
     @Test
     void exists_ifTheDiskDoesNotSay_fails() throws IOException {
