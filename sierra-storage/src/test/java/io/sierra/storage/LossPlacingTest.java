@@ -212,6 +212,23 @@ final class LossPlacingTest {
         assertThat(disk.payloads(2)).containsExactly("behind");
     }
 
+    /** No header tells how long the segment was, so it may get longer. */
+    @Test
+    void checkpointThatIsCutOff_isWrittenWhole() throws IOException {
+        for (int id = 0; id < FILLING; id++) {
+            append(id, "first", "stream-" + id);
+        }
+        fillUpTo(3);
+        shutDown();
+        disk.cut(1, disk.frames(1).getFirst().start() + 150);
+        disk.flip(2, 20);
+
+        repair();
+
+        disk.start();
+        assertThat(disk.payloads(1)).containsExactly("first");
+    }
+
     /** Fills segment 0 so that the next frame will be the first of segment 1. */
     private void fillToTheLastBytes() throws IOException {
         append(FILLING, LONG, "filling");

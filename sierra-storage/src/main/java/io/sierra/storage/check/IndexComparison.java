@@ -295,8 +295,9 @@ final class IndexComparison implements AutoCloseable {
     /** Number of accepted losses of events in the segments of these locations and between. */
     private long acceptedLosses(long after, long before) {
         int first = after == FrameLocation.NONE ? 0 : FrameLocation.segmentNumber(after);
+        int last = FrameLocation.segmentNumber(before);
         return acceptedEvents
-                .subMap(first, true, FrameLocation.segmentNumber(before), true)
+                .subMap(Math.min(first, last), true, Math.max(first, last), true)
                 .values()
                 .stream()
                 .mapToLong(Long::longValue)

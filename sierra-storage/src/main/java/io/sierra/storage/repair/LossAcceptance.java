@@ -82,6 +82,16 @@ final class LossAcceptance implements LogWalk.Listener {
         }
         view.partitionIds(bucketId).forEach(this::endLog);
         placed.forEach(this::addVersions);
+        for (Hole head : heads) {
+            if (leftBytes(head)
+                    < 0) { // a replica's checkpoint did not name partitions without a confirmed
+                // entry
+                problems.accept(
+                        "cannot be accepted as a loss: no room for the checkpoint of "
+                                + view.describe(head.segment.file.id().dataFile()));
+                head.segment.holes.remove(head);
+            }
+        }
     }
 
     private void read(SegmentFile file, LongConsumer bytesRead) throws IOException {

@@ -244,15 +244,8 @@ final class SegmentPatcher {
                     ranges.add(ByteRange.of(damage, segment));
                 }
             }
-            if (hasUnknownEnd(segment)) {
-                boolean isDamaged =
-                        !ranges.isEmpty()
-                                && ranges.getLast().end() >= frames.fileOffset()
-                                && ranges.getLast().start() > 0;
-                ranges.add(
-                        new ByteRange(
-                                isDamaged ? ranges.removeLast().start() : frames.fileOffset(),
-                                ByteRange.UNKNOWN_END));
+            if (hasUnknownEnd(segment) && ranges.stream().allMatch(ByteRange::hasEnd)) {
+                ranges.add(new ByteRange(frames.fileOffset(), ByteRange.UNKNOWN_END));
             }
         }
         return ranges;
