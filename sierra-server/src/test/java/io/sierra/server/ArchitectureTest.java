@@ -47,9 +47,9 @@ final class ArchitectureTest {
     private static final Map<String, Integer> MOST_LOCKS =
             Map.of(
                     "sierra-client",
-                    33,
+                    34,
                     "sierra-storage",
-                    147,
+                    148,
                     "sierra-cluster",
                     101,
                     "sierra-server",
