@@ -31,6 +31,7 @@ import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StoreReader;
 import io.sierra.storage.read.Watermark;
+import io.sierra.storage.segment.Salts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -199,7 +200,7 @@ public final class EventStore implements AutoCloseable {
     static EventStore open(
             Device device, StoreOptions options, Background background, Quorum quorum)
             throws IOException {
-        SecureRandom secrets = new SecureRandom();
+        SecureRandom secrets = Salts.newSource();
         return open(
                 device,
                 options,

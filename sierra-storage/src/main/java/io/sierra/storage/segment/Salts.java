@@ -1,6 +1,7 @@
 package io.sierra.storage.segment;
 
 import java.nio.ByteBuffer;
+import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.random.RandomGenerator;
 
@@ -10,6 +11,7 @@ import java.util.random.RandomGenerator;
  */
 public final class Salts {
     private static final int DRAWN_BYTES = 4_096;
+    private static final int SEED_BYTES = 32;
 
     private final RandomGenerator source;
     private final byte[] drawn = new byte[DRAWN_BYTES];
@@ -22,6 +24,23 @@ public final class Salts {
      */
     public Salts(RandomGenerator source) {
         this.source = source;
+    }
+
+    /**
+     * A source for one store. The JVM's default one has state that all users share, and a full heap
+     * in the middle of a draw can break it until the process ends.
+     */
+    public static SecureRandom newSource() {
+        SecureRandom shared = new SecureRandom();
+        try {
+            SecureRandom own = SecureRandom.getInstance("SHA1PRNG");
+            byte[] seed = new byte[SEED_BYTES];
+            shared.nextBytes(seed);
+            own.setSeed(seed);
+            return own;
+        } catch (NoSuchAlgorithmException _) {
+            return shared;
+        }
     }
 
     /** The next salt; never 0. */
