@@ -10,7 +10,9 @@ public enum Capability {
     ERASURES(Protocol.WITH_CHECKS, "EERASE"),
     ERASE_STATUS(Protocol.WITH_CHECKS, "EERASED"),
     SHOW(Protocol.WITH_SHOW, "the immediate effect of EERASE and ACL SETUSER on all nodes"),
-    PREFIX_COUNTS(Protocol.WITH_PREFIX_COUNTS, "quick answers to ECOUNT PREFIX");
+    PREFIX_COUNTS(Protocol.WITH_PREFIX_COUNTS, "quick answers to ECOUNT PREFIX"),
+    ENTRY_TIMES(Protocol.WITH_ENTRY_TIMES, "XADD"),
+    STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "groups of workers on a stream");
 
     private final int protocol;
     private final String title;

@@ -18,6 +18,7 @@ import java.util.Set;
  *         replies to erasures and to changes of users wait for all nodes
  *         nodes search for a text on behalf of others
  *         nodes count the streams with a prefix on behalf of others
+ *       6 the leader gives entries their times; streams have groups of workers
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
@@ -59,8 +60,14 @@ public record Protocol(int newest, int oldest) {
     /** First version in which nodes tell their addresses for TLS. */
     static final int WITH_TLS_ADDRESS = 5;
 
+    /** First version in which the leader gives entries their times. */
+    public static final int WITH_ENTRY_TIMES = 6;
+
+    /** First version in which streams have groups of workers. */
+    public static final int WITH_STREAM_GROUPS = 6;
+
     /** Protocol of this program. */
-    public static final Protocol OWN = new Protocol(5, 1);
+    public static final Protocol OWN = new Protocol(6, 1);
 
     /** Protocol of nodes that do not tell any: they are older than the second version. */
     static final Protocol FIRST = new Protocol(1, 1);

@@ -107,7 +107,7 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(9, 7))))
                 .isEqualTo(
-                        "version 9.9 speaks protocols 7 to 9 and this node protocols 1 to 5:"
+                        "version 9.9 speaks protocols 7 to 9 and this node protocols 1 to 6:"
                                 + " upgrade by a version between them");
         assertThat(membership.isMember(1)).isFalse();
 

@@ -1,6 +1,7 @@
 package io.sierra.server.resp;
 
 import io.sierra.storage.read.EventView;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
@@ -15,10 +16,23 @@ public final class EntryReplies {
         return TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()) + "-" + event.streamVersion();
     }
 
-    /** An array of 2: the id, and an array of names and values in turn. */
+    /**
+     * An array of 2: the id, and an array of names and values in turn. These are its {@link
+     * EntryFields} if it has any, else the parts of the event.
+     */
     public static void entry(EventView event, RespWriter writer) {
         writer.arrayHeader(2);
         writer.bulk(id(event));
+        List<byte[]> fields = EntryFields.of(event);
+        if (fields == null) {
+            namedEvent(event, writer);
+        } else {
+            writer.arrayHeader(fields.size());
+            fields.forEach(writer::bulk);
+        }
+    }
+
+    private static void namedEvent(EventView event, RespWriter writer) {
         writer.arrayHeader(2 * (event.isErased() ? FIELDS + 1 : FIELDS));
         writer.bulk("name");
         byte[] name = new byte[event.nameLengthBytes()];

@@ -11,6 +11,7 @@ import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.PlainValue;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.resp.UuidText;
+import io.sierra.server.text.JsonDocument;
 import io.sierra.server.text.Utf8;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.StoredBytes;

@@ -1,4 +1,4 @@
-package io.sierra.server.commands.push;
+package io.sierra.server.text;
 
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * JSON, and each one that is sent within JSON is checked. Long ones are read in parts. Used by one
  * thread at a time.
  */
-final class JsonDocument {
+public final class JsonDocument {
     /** Deepest nesting; a deeper document counts as text, since readers have such limits, too. */
-    static final int MAX_DEPTH = 500;
+    public static final int MAX_DEPTH = 500;
 
     private static final byte[] NOTHING = {};
     private static final int HEX_DIGITS = 4;
@@ -34,14 +34,14 @@ final class JsonDocument {
      *
      * @param utf8 known to be well-formed UTF-8
      */
-    boolean is(byte[] utf8, int length) {
+    public boolean is(byte[] utf8, int length) {
         data = utf8;
         end = length;
         return isDocument();
     }
 
     /** The same for data that is read in parts. */
-    boolean is(StoredBytes utf8) {
+    public boolean is(StoredBytes utf8) {
         data = new byte[PART_BYTES];
         end = 0;
         rest = utf8;
@@ -51,6 +51,22 @@ final class JsonDocument {
         } finally {
             rest = null;
         }
+    }
+
+    /**
+     * End of the object or array that begins at {@code start} as a member of a document, exclusive;
+     * -1 if there is none.
+     *
+     * @param utf8 known to be well-formed UTF-8
+     */
+    public int endOfMember(byte[] utf8, int start) {
+        data = utf8;
+        end = utf8.length;
+        position = start;
+        depth = 1;
+        boolean isThere = peek() == '{' ? object() : array();
+        data = NOTHING;
+        return isThere ? position : -1;
     }
 
     private boolean isDocument() {

@@ -1,4 +1,4 @@
-package io.sierra.server.commands.push;
+package io.sierra.server.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

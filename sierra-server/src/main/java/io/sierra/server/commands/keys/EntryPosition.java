@@ -1,0 +1,134 @@
+package io.sierra.server.commands.keys;
+
+import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.connection.ReadContext;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the version that an id means in a stream. May wait for the disk.
+ *
+ * <pre>
+ * id                       its place
+ * 0-0                      before everything
+ * that of an entry         that entry
+ * one more than such an id right behind that entry: clients count on like that
+ * any other                before the first entry with a greater id: a checkpoint from elsewhere
+ * </pre>
+ */
+public final class EntryPosition {
+    /** Result if the place of an id is not in the stream yet. */
+    public static final long AHEAD = -1;
+
+    private final EventReader reader;
+    private final StreamId streamId;
+    private final PartitionKey key;
+    private final long watermark;
+    private final boolean isInRead;
+
+    /** Positions in a stream up to the watermark of its partition, for a thread that may wait. */
+    public EntryPosition(EventReader reader, StreamId streamId, PartitionKey key, long watermark) {
+        this(reader, streamId, key, watermark, /* isInRead= */ false);
+    }
+
+    private EntryPosition(
+            EventReader reader,
+            StreamId streamId,
+            PartitionKey key,
+            long watermark,
+            boolean isInRead) {
+        this.reader = reader;
+        this.streamId = streamId;
+        this.key = key;
+        this.watermark = watermark;
+        this.isInRead = isInRead;
+    }
+
+    /** The same within a read, which a long search moves to a thread of its own. */
+    public static EntryPosition inRead(
+            ReadContext context, StreamId streamId, PartitionKey key, long watermark) {
+        return new EntryPosition(context.reader(), streamId, key, watermark, /* isInRead= */ true);
+    }
+
+    /** Whether an entry has this id: both halves have to fit. An erased one counts. */
+    public boolean has(EntryId id) throws IOException {
+        return id.equals(idOf(id.version()));
+    }
+
+    /** Id of the entry with a version; null if there is none. */
+    public @Nullable EntryId idOf(long version) throws IOException {
+        @Nullable EntryId[] found = {null};
+        var _ =
+                reader.scanStream(
+                        streamId,
+                        key,
+                        new ScanRange(version, version, /* isBackwards= */ false),
+                        /* count= */ 1,
+                        watermark,
+                        event -> {
+                            found[0] = EntryId.of(event);
+                            return false;
+                        });
+        return found[0];
+    }
+
+    /** First version behind an id; the stream's next one if no entry is behind it. */
+    public long after(EntryId id) throws IOException {
+        return orEnd(findAfter(id));
+    }
+
+    /** As {@link #after}, but an entry with this id is included. */
+    public long from(EntryId id) throws IOException {
+        if (id.equals(EntryId.MIN)) {
+            return 0;
+        }
+        return has(id) ? id.version() : orEnd(between(id));
+    }
+
+    /** As {@link #after}, but {@link #AHEAD} if entries to come may still be before the id. */
+    public long findAfter(EntryId id) throws IOException {
+        if (id.equals(EntryId.MIN)) {
+            return 0;
+        }
+        return has(id) ? id.version() + 1 : between(id);
+    }
+
+    /** First version from {@code firstVersion} on whose id is greater, or {@link #AHEAD}. */
+    public long firstGreater(EntryId id, long firstVersion) throws IOException {
+        long[] found = {AHEAD};
+        EventVisitor search =
+                event -> {
+                    if (EntryId.of(event).compareTo(id) > 0) {
+                        found[0] = event.streamVersion();
+                    }
+                    return found[0] == AHEAD;
+                };
+        EventSelection notEarlier = new EventSelection(id.millis(), Long.MAX_VALUE);
+        long next = firstVersion;
+        // Times may descend, so there is no bisection.
+        for (int parts = 0; found[0] == AHEAD && next != ScanRange.NO_MORE; parts++) {
+            if (isInRead) {
+                ReadContext.requirePatience(parts);
+            }
+            ScanRange rest =
+                    new ScanRange(next, Long.MAX_VALUE, /* isBackwards= */ false, notEarlier);
+            next = reader.scanStream(streamId, key, rest, Long.MAX_VALUE, watermark, search);
+        }
+        return found[0];
+    }
+
+    /** Place of an id that no entry has. */
+    private long between(EntryId id) throws IOException {
+        boolean isOneMore = id.version() > 0 && has(new EntryId(id.millis(), id.version() - 1));
+        return isOneMore ? id.version() : firstGreater(id, /* firstVersion= */ 0);
+    }
+
+    private long orEnd(long version) throws IOException {
+        return version == AHEAD ? reader.streamVersion(streamId, key, watermark) + 1 : version;
+    }
+}
