@@ -186,6 +186,20 @@ tests:
               summary: "the archive of a is away or takes no more"
               description: "Old events may not be readable, and the disk fills. INFO persistence says why in archive_last_error."
 
+  - name: a group has set streams aside
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_group_set_aside_streams{job="sierradb", instance="a", group="mails"}', values: "0x4 2x5"}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: SierraDBGroupStreamsSetAside}
+      - eval_time: 6m
+        alertname: SierraDBGroupStreamsSetAside
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, group: mails}
+            exp_annotations:
+              summary: "the group mails has set 2 streams aside"
+              description: "ESUBS GROUPS names the events that its members have ended with. Correct the workers, then: EGROUP mails RETRY."
+
   - name: one group keeps up with a busy store, and one has no workers
     interval: 1m
     input_series:

@@ -239,6 +239,13 @@ groups:
           summary: "{{ $labels.member }} of the group {{ $labels.group }} was silent and has lost its events"
           description: "Other members do them. It hangs, or its work takes longer than group.member_timeout_ms and it sends no PING."
 
+      - alert: SierraDBGroupStreamsSetAside
+        expr: max by (job, group) (sierradb_group_set_aside_streams) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "the group {{ $labels.group }} has set {{ $value }} streams aside"
+          description: "ESUBS GROUPS names the events that its members have ended with. Correct the workers, then: EGROUP {{ $labels.group }} RETRY."
+
       - alert: SierraDBGroupPartitionsUnreadable
         expr: max by (job, group) (sierradb_group_unreadable_partitions) > 0
         for: 5m

@@ -53,7 +53,7 @@ final class ArchitectureTest {
                     "sierra-cluster",
                     101,
                     "sierra-server",
-                    61);
+                    66);
 
     private static final Pattern LOCK =
             Pattern.compile(

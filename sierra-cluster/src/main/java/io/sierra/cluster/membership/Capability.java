@@ -12,6 +12,7 @@ public enum Capability {
     SHOW(Protocol.WITH_SHOW, "the immediate effect of EERASE and ACL SETUSER on all nodes"),
     PREFIX_COUNTS(Protocol.WITH_PREFIX_COUNTS, "quick answers to ECOUNT PREFIX"),
     ENTRY_TIMES(Protocol.WITH_ENTRY_TIMES, "XADD"),
+    SET_ASIDE(Protocol.WITH_SET_ASIDE, "EGROUP MAXDELIVERIES"),
     STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "groups of workers on a stream");
 
     private final int protocol;

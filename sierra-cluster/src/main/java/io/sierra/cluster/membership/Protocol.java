@@ -19,6 +19,7 @@ import java.util.Set;
  *         nodes search for a text on behalf of others
  *         nodes count the streams with a prefix on behalf of others
  *       6 the leader gives entries their times; streams have groups of workers
+ *         groups of partitions set events aside
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
@@ -62,6 +63,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version in which the leader gives entries their times. */
     public static final int WITH_ENTRY_TIMES = 6;
+
+    /** First version in which groups of partitions set events aside. */
+    static final int WITH_SET_ASIDE = 6;
 
     /** First version in which streams have groups of workers. */
     public static final int WITH_STREAM_GROUPS = 6;

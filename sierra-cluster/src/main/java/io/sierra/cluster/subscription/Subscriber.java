@@ -22,6 +22,14 @@ public interface Subscriber {
      */
     boolean onEvent(long cursor, EventView event);
 
+    /**
+     * Whether it takes another event of those that the window allows. It may refuse only while an
+     * event is not acknowledged: the next acknowledgement makes the subscription ask again.
+     */
+    default boolean hasRoomInWindow() {
+        return true;
+    }
+
     /** Called at the end of what is confirmed; only if that was asked for. */
     void onCaughtUp(Positions positions);
 

@@ -534,7 +534,7 @@ public final class Subscription implements Feed {
             budget--;
             boolean wanted = filter.matches(event);
             long cursor = nextCursor;
-            windowClosed = wanted && !window.isOpenFor(cursor);
+            windowClosed = wanted && !(window.isOpenFor(cursor) && subscriber.hasRoomInWindow());
             if (windowClosed) {
                 return false;
             }

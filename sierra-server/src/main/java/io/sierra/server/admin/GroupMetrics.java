@@ -47,6 +47,11 @@ final class GroupMetrics {
                 "group",
                 each(all, one -> one.group().unreadable().size()));
         out.gauges(
+                "group_set_aside_streams",
+                "Streams that wait behind an event with which its members have ended.",
+                "group",
+                each(all, one -> one.group().waiting().size()));
+        out.gauges(
                 "group_member_hang_seconds",
                 "Time in which a member that hangs has acknowledged none of its events.",
                 hangs(all));

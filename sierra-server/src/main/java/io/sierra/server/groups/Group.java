@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,13 +27,15 @@ import org.jspecify.annotations.Nullable;
  *     that gets the name of a deleted one. Positions of an earlier generation are worth nothing
  * @param partitions by id
  * @param lastTimeout null if no member has ever been removed for its silence
+ * @param maxDeliveries that count against an event before it is {@link SetAside}; 0: it never is
  */
 public record Group(
         Filter filter,
         long generation,
         List<Member> members,
         List<Share> partitions,
-        @Nullable Timeout lastTimeout) {
+        @Nullable Timeout lastTimeout,
+        int maxDeliveries) {
     /**
      * Events that a group reads.
      *
@@ -87,14 +91,44 @@ public record Group(
     /**
      * A partition.
      *
-     * @param next sequence up to which all events have been acknowledged, exclusive
+     * @param next sequence up to which all events have been acknowledged, exclusive; but for those
+     *     of streams that are set aside
      * @param owner member that reads it; null if there is none
      */
-    public record Share(long next, @Nullable UUID owner) {}
+    public record Share(long next, @Nullable UUID owner, SetAside aside) {
+        /** A partition in which nothing is set aside. */
+        public Share(long next, @Nullable UUID owner) {
+            this(next, owner, SetAside.NOTHING);
+        }
+
+        /** Sequence before which all events are acknowledged, whatever is set aside. */
+        public long firstOpen() {
+            return aside.firstOpen(next);
+        }
+
+        private Share with(SetAside newAside) {
+            return new Share(next, owner, newAside);
+        }
+
+        private Share movedTo(long acknowledged) {
+            long newNext = Math.max(next, acknowledged);
+            return new Share(newNext, owner, aside.moved(acknowledged, newNext));
+        }
+    }
 
     public Group {
         members = List.copyOf(members);
         partitions = List.copyOf(partitions);
+    }
+
+    /** A group that sets nothing aside. */
+    public Group(
+            Filter filter,
+            long generation,
+            List<Member> members,
+            List<Share> partitions,
+            @Nullable Timeout lastTimeout) {
+        this(filter, generation, members, partitions, lastTimeout, /* maxDeliveries= */ 0);
     }
 
     /** A group in which no member has timed out. */
@@ -103,7 +137,7 @@ public record Group(
     }
 
     private Group with(List<Member> newMembers, List<Share> newPartitions) {
-        return new Group(filter, generation, newMembers, newPartitions, lastTimeout);
+        return new Group(filter, generation, newMembers, newPartitions, lastTimeout, maxDeliveries);
     }
 
     /** A group without members. */
@@ -142,7 +176,8 @@ public record Group(
         SortedMap<Integer, Long> found = new TreeMap<>();
         for (int id = 0; id < partitions.size(); id++) {
             if (member.equals(partitions.get(id).owner())) {
-                found.put(id, partitions.get(id).next());
+                Share share = partitions.get(id);
+                found.put(id, share.aside().start(share.next()));
             }
         }
         return found;
@@ -177,13 +212,17 @@ public record Group(
     }
 
     /**
-     * Partitions that a member has to hand over: its surplus, and those that only others can read.
+     * Partitions that a member has to hand over: its surplus, those that only others can read, and
+     * those with a stream that is to be given out again.
      */
     Set<Integer> toHandOver(UUID member) {
         Set<Integer> troubled = troubled();
         Set<Integer> found = new HashSet<>();
         int surplus = surplusOf(member);
         for (int id : partitionsOf(member).reversed().keySet()) {
+            if (partitions.get(id).aside().isDue()) {
+                found.add(id);
+            }
             if (troubled.contains(id)) {
                 List<UUID> readers = readersOf(id);
                 if (!readers.isEmpty() && !readers.contains(member)) {
@@ -234,7 +273,7 @@ public record Group(
     Group with(Member member, Filter wanted) {
         List<Member> more = new ArrayList<>(members);
         more.add(member);
-        return new Group(wanted, generation, more, partitions, lastTimeout).spread();
+        return new Group(wanted, generation, more, partitions, lastTimeout, maxDeliveries).spread();
     }
 
     /** Replaces the state of a member by a newer one. */
@@ -250,7 +289,7 @@ public record Group(
 
     /** Removes a member that is silent, whose partitions go to the others. */
     Group timedOut(UUID member, Timeout timeout) {
-        return new Group(filter, generation, members, partitions, timeout)
+        return new Group(filter, generation, members, partitions, timeout, maxDeliveries)
                 .without(one -> one.id().equals(member));
     }
 
@@ -271,8 +310,8 @@ public record Group(
         List<Share> moved = new ArrayList<>(partitions);
         positions.forEach((id, next) -> {
             Share known = moved.get(id);
-            if (member.equals(known.owner()) && next > known.next()) {
-                moved.set(id, new Share(next, member));
+            if (member.equals(known.owner())) {
+                moved.set(id, known.movedTo(next));
             }
         });
         return with(members, moved);
@@ -283,19 +322,80 @@ public record Group(
         List<Share> free = new ArrayList<>(moved(member, positions).partitions);
         for (int id : positions.keySet()) {
             if (member.equals(free.get(id).owner())) {
-                free.set(id, new Share(free.get(id).next(), null));
+                free.set(id, new Share(free.get(id).next(), null, free.get(id).aside()));
             }
         }
         return with(members, free).spread();
     }
 
-    /** Sets all positions, which members notice by the generation. */
+    /** Sets all positions, which members notice by the generation. Nothing stays aside. */
     Group setTo(long[] positions) {
         List<Share> set = new ArrayList<>(positions.length);
         for (int id = 0; id < positions.length; id++) {
             set.add(new Share(positions[id], partitions.get(id).owner()));
         }
-        return new Group(filter, generation + 1, members, set, lastTimeout);
+        return new Group(filter, generation + 1, members, set, lastTimeout, maxDeliveries);
+    }
+
+    /** Streams that are set aside and wait to be given out again. */
+    public List<AsideStream> waiting() {
+        return asideStreams().filter(AsideStream::isWaiting).toList();
+    }
+
+    private Stream<AsideStream> asideStreams() {
+        return partitions.stream().flatMap(share -> share.aside().streams().stream());
+    }
+
+    Group withMaxDeliveries(int max) {
+        return new Group(filter, generation, members, partitions, lastTimeout, max);
+    }
+
+    /**
+     * Suspects the events with which a member ends. If there is only one, the delivery counts
+     * against it, and the last one that is allowed sets it aside.
+     */
+    Group suspecting(UUID member, Unacknowledged events, long nowMillis) {
+        if (maxDeliveries == 0) {
+            return this;
+        }
+        List<Share> changed = new ArrayList<>(partitions);
+        Unacknowledged.Event only = events.only();
+        events.ends()
+                .forEach((id, end) -> {
+                    Share share = changed.get(id);
+                    if (member.equals(share.owner())) {
+                        Share suspected = share.with(share.aside().suspecting(end));
+                        changed.set(
+                                id, only == null ? suspected : blaming(suspected, only, nowMillis));
+                    }
+                });
+        return with(members, changed);
+    }
+
+    private Share blaming(Share share, Unacknowledged.Event event, long nowMillis) {
+        SetAside aside = share.aside();
+        boolean hasRoom =
+                aside.has(event.stream()) || asideStreams().count() < SetAside.MAX_STREAMS;
+        return hasRoom && aside.deliveriesWith(event) >= maxDeliveries
+                ? share.with(aside.with(event, nowMillis)).movedTo(event.sequence() + 1)
+                : share.with(aside.blaming(event));
+    }
+
+    /**
+     * Has streams that wait given out again.
+     *
+     * @param skips whether each goes on behind the event that it was set aside for
+     */
+    Group givingOutAgain(Predicate<AsideStream> isChosen, boolean skips) {
+        UnaryOperator<AsideStream> change =
+                stream ->
+                        stream.isWaiting() && isChosen.test(stream)
+                                ? stream.with(
+                                        AsideStream.State.DUE, stream.sequence() + (skips ? 1 : 0))
+                                : stream;
+        return with(
+                members,
+                partitions.stream().map(one -> one.with(one.aside().withEach(change))).toList());
     }
 
     /** Gives each partition that no member has to one of those with the fewest that can read it. */
@@ -315,7 +415,8 @@ public record Group(
                                 .min(Map.Entry.comparingByValue())
                                 .map(Map.Entry::getKey)
                                 .orElse(null);
-                shared.set(id, new Share(shared.get(id).next(), next));
+                Share free = shared.get(id);
+                shared.set(id, new Share(free.next(), next, free.aside().handedOver(free.next())));
                 if (next != null) {
                     counts.merge(next, 1, Integer::sum);
                 }

@@ -1,7 +1,9 @@
 package io.sierra.server.groups;
 
 import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.Group.Share;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -39,6 +41,30 @@ public interface GroupMember {
      * @param generation if that is another one than before, all begin anew
      */
     void assign(SortedMap<Integer, Long> partitions, long generation);
+
+    /**
+     * As {@link #assign(SortedMap, long)}, without the events that are set aside. A partition that
+     * is in another {@linkplain SetAside#round round} than before begins anew.
+     *
+     * @param shares all partitions of the group, by id
+     */
+    default void assign(SortedMap<Integer, Long> partitions, long generation, List<Share> shares) {
+        assign(partitions, generation);
+    }
+
+    /** {@linkplain SetAside#round Rounds} in which it reads, by partition; 0 is left out. */
+    default Map<Integer, Long> rounds() {
+        return Map.of();
+    }
+
+    /**
+     * Events that it has not acknowledged.
+     *
+     * @param generation of the group's positions; none if the member's are of another one
+     */
+    default Unacknowledged unacknowledged(long generation) {
+        return Unacknowledged.NONE;
+    }
 
     /** Stops to read the partitions that others are to have, and goes on with all others. */
     void giveUp(Set<Integer> partitionIds);

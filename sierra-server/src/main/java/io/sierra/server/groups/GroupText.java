@@ -33,6 +33,18 @@ import java.util.UUID;
  * of a member:  "hang": {"client": "billing-1", "since": 1797930060000}, "unreadable": [2]
  * of the group: "timeout": {"client": "billing-2", "at": 1797930045000}
  * </pre>
+ *
+ * A group that sets events aside has {@code "max_deliveries": 5}, and for each partition concerned
+ * an element of {@code "aside"}:
+ *
+ * <pre>
+ * {"partition": 1, "next": 90, "round": 6, "suspects_end": 0, "blamed": 0, "deliveries": 0,
+ *  "streams": [{"id": "order-7", "version": 2, "sequence": 4, "at": 1797930045000,
+ *               "state": "WAITING"}]}
+ * </pre>
+ *
+ * The position is here then, and the group's {@code next} stays at the first event that is set
+ * aside. So a release that knows nothing of this gives events out again, and loses none.
  */
 public final class GroupText {
     private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -59,13 +71,41 @@ public final class GroupText {
         ArrayNode next = root.putArray("next");
         ArrayNode owners = root.putArray("owners");
         for (Share partition : group.partitions()) {
-            next.add(partition.next());
+            next.add(partition.firstOpen());
             owners.add(partition.owner() == null ? -1 : ids.indexOf(partition.owner()));
+        }
+        if (group.maxDeliveries() > 0) {
+            root.put("max_deliveries", group.maxDeliveries());
+        }
+        for (int id = 0; id < group.partitions().size(); id++) {
+            Share share = group.partitions().get(id);
+            if (!share.aside().equals(SetAside.NOTHING)) {
+                write(share, root.withArrayProperty("aside").addObject().put("partition", id));
+            }
         }
         try {
             return MAPPER.writeValueAsBytes(root);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(e);
+        }
+    }
+
+    private static void write(Share share, ObjectNode out) {
+        SetAside aside = share.aside();
+        ArrayNode streams =
+                out.put("next", share.next())
+                        .put("round", aside.round())
+                        .put("suspects_end", aside.suspectsEnd())
+                        .put("blamed", aside.blamed())
+                        .put("deliveries", aside.deliveries())
+                        .putArray("streams");
+        for (AsideStream stream : aside.streams()) {
+            streams.addObject()
+                    .put("id", stream.id())
+                    .put("version", stream.version())
+                    .put("sequence", stream.sequence())
+                    .put("at", stream.atMillis())
+                    .put("state", stream.state().name());
         }
     }
 
@@ -113,6 +153,15 @@ public final class GroupText {
             partitions.add(
                     new Share(next.get(id).asLong(), owner < 0 ? null : members.get(owner).id()));
         }
+        for (JsonNode aside : root.path("aside")) {
+            int id = aside.path("partition").asInt();
+            partitions.set(
+                    id,
+                    new Share(
+                            aside.path("next").asLong(),
+                            partitions.get(id).owner(),
+                            asideOf(aside)));
+        }
         Filter filter = new Filter(names, root.path("prefix").asText());
         JsonNode timeout = root.path("timeout");
         return new Group(
@@ -122,7 +171,27 @@ public final class GroupText {
                 partitions,
                 timeout.isObject()
                         ? new Timeout(timeout.path("client").asText(), timeout.path("at").asLong())
-                        : null);
+                        : null,
+                root.path("max_deliveries").asInt());
+    }
+
+    private static SetAside asideOf(JsonNode aside) {
+        List<AsideStream> streams = new ArrayList<>();
+        for (JsonNode stream : aside.path("streams")) {
+            streams.add(
+                    new AsideStream(
+                            stream.path("id").asText(),
+                            stream.path("version").asLong(),
+                            stream.path("sequence").asLong(),
+                            stream.path("at").asLong(),
+                            AsideStream.State.valueOf(stream.path("state").asText())));
+        }
+        return new SetAside(
+                aside.path("round").asLong(),
+                aside.path("suspects_end").asLong(),
+                aside.path("blamed").asLong(),
+                aside.path("deliveries").asInt(),
+                streams);
     }
 
     private static Member memberOf(JsonNode member) {

@@ -1,6 +1,8 @@
 package io.sierra.server.groups;
 
+import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.membership.Capability;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
@@ -22,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -175,6 +178,59 @@ public final class Groups implements AutoCloseable {
         GroupStream stream = existing(name);
         long[] positions = start.positions();
         stream.change(group -> group.setTo(positions));
+    }
+
+    /**
+     * Tells a group after how many deliveries it sets an event aside.
+     *
+     * @param max 0: never; what is set aside stays so
+     */
+    public void limitDeliveries(String name, int max) throws GroupException, IOException {
+        if (max > 0) {
+            requireOnAllNodes(node.clusterStatus());
+        }
+        existing(name).change(group -> group.withMaxDeliveries(max));
+    }
+
+    /**
+     * Counts nodes that are down, too: an older one would drop what it does not know of a state.
+     */
+    static void requireOnAllNodes(@Nullable ClusterStatus cluster) throws GroupException {
+        if (cluster == null) {
+            return;
+        }
+        for (ClusterStatus.Member other : cluster.nodes()) {
+            if (other.protocol() == 0) {
+                throw new GroupException(
+                        "TRYAGAIN MAXDELIVERIES cannot be used until the release of node %d is known: start it"
+                                .formatted(other.index()));
+            }
+            if (!other.release().has(Capability.SET_ASIDE)) {
+                throw new GroupException(
+                        new Failure.InvalidArgument(
+                                other.release().refusalOf(Capability.SET_ASIDE, other.index())));
+            }
+        }
+    }
+
+    /**
+     * Gives streams that are set aside out again.
+     *
+     * @param streamId null: all
+     * @param skips whether they go on behind the events that they were set aside for
+     * @return number of these streams
+     */
+    public int giveOutAgain(String name, @Nullable StreamId streamId, boolean skips)
+            throws GroupException, IOException {
+        Predicate<AsideStream> isChosen =
+                aside -> streamId == null || aside.id().equals(streamId.toString());
+        int[] count = {0};
+        existing(name)
+                .change(group -> {
+                    count[0] = (int) group.waiting().stream().filter(isChosen).count();
+                    return group.givingOutAgain(isChosen, skips);
+                });
+        return count[0];
     }
 
     /** Deletes a group, which must not have members. */

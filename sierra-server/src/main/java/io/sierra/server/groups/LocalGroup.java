@@ -18,6 +18,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,6 +66,9 @@ final class LocalGroup {
 
     /** Members on nodes that are not heard, and since when. */
     private final Map<UUID, Long> silentSince = new HashMap<>();
+
+    /** Streams that changes of this node were to set aside, until it is known which one did. */
+    private final Set<AsideStream> unlogged = new HashSet<>();
 
     private long savedAt = System.nanoTime();
     private boolean hasSaid;
@@ -178,8 +182,26 @@ final class LocalGroup {
         if (tryChange(group -> changed(group, ended))) {
             ended.forEach(member -> leaving.remove(member.id()));
             moved.clear();
+            logSetAside(stream.group());
             tellMembers(stream.group());
         }
+    }
+
+    private void logSetAside(@Nullable Group group) {
+        if (group != null && !unlogged.isEmpty()) {
+            unlogged.retainAll(group.waiting());
+            for (AsideStream aside : unlogged) {
+                LOG.warn(
+                        "{}: {} members have ended with version {} of the stream {}; it is set"
+                                + " aside with the later events of that stream, until EGROUP RETRY"
+                                + " or SKIP",
+                        stream.streamId(),
+                        group.maxDeliveries(),
+                        aside.version(),
+                        aside.id());
+            }
+        }
+        unlogged.clear();
     }
 
     private void noteMoved() {
@@ -195,7 +217,7 @@ final class LocalGroup {
         Group next = group;
         timedOut.clear();
         for (GroupMember member : ended) {
-            next = next.moved(member.id(), member.positions(generation));
+            next = withEndOf(member, next);
         }
         next = next.without(this::isGone);
         for (GroupMember member : members.values()) {
@@ -204,13 +226,50 @@ final class LocalGroup {
                 next = next.with(presence.stateOf(member), member.filter());
             }
             if (moved.contains(member)) {
-                next = next.moved(member.id(), member.positions(generation));
+                next = withPositionsOf(member, next);
             }
-            Map<Integer, Long> givenUp = member.givenUp(generation);
+            Map<Integer, Long> givenUp =
+                    ofThisRound(member, next, () -> member.givenUp(generation));
             next = givenUp.isEmpty() ? next : next.handedOver(member.id(), givenUp);
             next = withTroubleOf(member, next);
         }
         return next;
+    }
+
+    private static Group withPositionsOf(GroupMember member, Group group) {
+        return group.moved(
+                member.id(),
+                ofThisRound(member, group, () -> member.positions(group.generation())));
+    }
+
+    /** Notes how far a member has come, and with which events it ends. */
+    private Group withEndOf(GroupMember member, Group group) {
+        Map<Integer, Long> rounds = member.rounds();
+        Group next = withPositionsOf(member, group);
+        Unacknowledged events = member.unacknowledged(group.generation());
+        Unacknowledged current =
+                new Unacknowledged(ofRounds(rounds, group, events.ends()), events.only());
+        next = next.suspecting(member.id(), current, System.currentTimeMillis());
+        List<AsideStream> before = group.waiting();
+        next.waiting().stream().filter(one -> !before.contains(one)).forEach(unlogged::add);
+        return next;
+    }
+
+    /** Asks for the rounds first: a member may reach the group's meanwhile, but not leave it. */
+    private static Map<Integer, Long> ofThisRound(
+            GroupMember member, Group group, Supplier<Map<Integer, Long>> positions) {
+        Map<Integer, Long> rounds = member.rounds();
+        return ofRounds(rounds, group, positions.get());
+    }
+
+    /** Positions of the partitions in which a member's round is that of the group. */
+    private static Map<Integer, Long> ofRounds(
+            Map<Integer, Long> rounds, Group group, Map<Integer, Long> positions) {
+        Map<Integer, Long> current = new HashMap<>(positions);
+        current.keySet()
+                .removeIf(id ->
+                        rounds.getOrDefault(id, 0L) != group.partitions().get(id).aside().round());
+        return current;
     }
 
     /**
@@ -226,7 +285,7 @@ final class LocalGroup {
         Wait wait = member.currentWait();
         if (wait != null && timeout.isOver(wait) && group.members().size() > 1) {
             timedOut.put(member, wait.client());
-            return group.moved(member.id(), member.positions(group.generation()))
+            return withEndOf(member, group)
                     .timedOut(member.id(), new Timeout(wait.client(), System.currentTimeMillis()));
         }
         return group.updated(known.with(timeout.hangOf(wait), member.unreadable()));
@@ -235,7 +294,8 @@ final class LocalGroup {
     private void tellMembers(@Nullable Group group) {
         for (GroupMember member : List.copyOf(members.values())) {
             if (group != null && group.has(member.id())) {
-                member.assign(group.partitionsOf(member.id()), group.generation());
+                member.assign(
+                        group.partitionsOf(member.id()), group.generation(), group.partitions());
                 member.giveUp(group.toHandOver(member.id()));
             } else if (group != null && timedOut.containsKey(member)) {
                 LOG.warn(

@@ -136,6 +136,32 @@ final class UpkeepTest {
     }
 
     @Test
+    void streamThatIsSetAside_isCounted_andGivenOutAgainFromTheConsole() throws Exception {
+        String metric = "\nsierradb_group_set_aside_streams{group=\"" + GROUP + "\"} ";
+        client.callWithText("EAPPEND", "<i>客户", "E");
+        while (!metrics().contains(metric + "1.0")) {
+            try (RespClient member = server.client()) {
+                member.call("HELLO", "3");
+                member.callWithText("EPSUB", "*", "FROM", "0", "WITH", "GROUP", GROUP);
+                client.callWithText("EGROUP", GROUP, "MAXDELIVERIES", "2");
+                while (!member.readFrame().contains("stream_version")) {}
+            }
+            RealCluster.await(
+                    "it has left",
+                    () -> metrics().contains("group_members{group=\"" + GROUP + "\"} 0"));
+        }
+
+        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        try (Browser browser = new Browser()) {
+            browser.open(server.page() + "#/consumers");
+            browser.await("[aria-label='Set aside']", "<i>客户");
+            assertThat(browser.textOf("[aria-label=Groups]")).contains("1 stream set aside.");
+            browser.click("[aria-label='Set aside'] button");
+            RealCluster.await("it is given out", () -> metrics().contains(metric + "0.0"));
+        }
+    }
+
+    @Test
     void archiveThatIsAway_isInMetricsAndInfo_andOnTheFirstPage(@TempDir Path mountPoint)
             throws Exception {
         assertThat(metrics()).contains("\nsierradb_archive_failing 0.0\n");

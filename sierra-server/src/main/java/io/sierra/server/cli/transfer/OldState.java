@@ -60,7 +60,7 @@ sealed interface OldState {
         @Override
         public long next(int partition) {
             return partition >= 0 && partition < group.partitions().size()
-                    ? group.partitions().get(partition).next()
+                    ? group.partitions().get(partition).firstOpen()
                     : 0;
         }
 
@@ -81,7 +81,9 @@ sealed interface OldState {
                             /* members= */ List.of(),
                             Arrays.stream(positions)
                                     .mapToObj(next -> new Group.Share(next, /* owner= */ null))
-                                    .toList()));
+                                    .toList(),
+                            /* lastTimeout= */ null,
+                            group.maxDeliveries()));
         }
     }
 

@@ -16,9 +16,20 @@ import java.util.List;
 
 /**
  * {@code EGROUP <name> <FROM …|DELETE>}: sets the positions of a group, forwards or back, or
- * deletes it.
+ * deletes it. {@code EGROUP <name> <MAXDELIVERIES n|RETRY [stream]|SKIP stream>}: has it set events
+ * aside, or give them out again.
  */
 public final class GroupCommand implements ServerCommand {
+    /** Least limit of deliveries: one member may end for any reason. */
+    private static final int MIN_DELIVERIES = 2;
+
+    private static final int MAX_DELIVERIES = 1000;
+
+    /** Work that may wait for the store, and returns the answer for the event loop. */
+    private interface Answered {
+        Runnable make(Groups groups) throws GroupException, IOException;
+    }
+
     private interface Change {
         void make(Groups groups) throws GroupException, IOException;
     }
@@ -37,6 +48,24 @@ public final class GroupCommand implements ServerCommand {
                     () -> change(name, groups -> groups.delete(name), client),
                     client::hasRequestsUnderWay);
         }
+        if (words.takeKeyword("MAXDELIVERIES")) {
+            int max = takeMaxDeliveries(words);
+            words.requireEnd();
+            return new Request.Now(
+                    () -> change(name, groups -> groups.limitDeliveries(name, max), client),
+                    client::hasRequestsUnderWay);
+        }
+        boolean skips = words.takeKeyword("SKIP");
+        if (skips || words.takeKeyword("RETRY")) {
+            StreamId stream = skips || !words.atEnd() ? words.takeStreamId("stream id") : null;
+            words.requireEnd();
+            Answered work =
+                    groups -> {
+                        int count = groups.giveOutAgain(name, stream, skips);
+                        return () -> client.connection().reply().integer(count);
+                    };
+            return new Request.Now(() -> begin(name, work, client), client::hasRequestsUnderWay);
+        }
         SubscribePartitions start = new SubscribeWords(words).takeStartOfAll();
         Subscriptions subscriptions = client.node().subscriptions();
         return new Request.Follow(
@@ -49,7 +78,26 @@ public final class GroupCommand implements ServerCommand {
                                 client));
     }
 
+    private static int takeMaxDeliveries(Words words) {
+        long max = words.takeNumber("number after MAXDELIVERIES");
+        if (max != 0 && (max < MIN_DELIVERIES || max > MAX_DELIVERIES)) {
+            throw Words.because(
+                    "MAXDELIVERIES must be %d to %d, or 0 for no limit, but got %s"
+                            .formatted(MIN_DELIVERIES, MAX_DELIVERIES, Long.toUnsignedString(max)));
+        }
+        return (int) max;
+    }
+
     private static void change(String name, Change change, Client client) {
+        Answered work =
+                groups -> {
+                    change.make(groups);
+                    return client::replyOk;
+                };
+        begin(name, work, client);
+    }
+
+    private static void begin(String name, Answered work, Client client) {
         User limits = client.access().limits();
         StreamId stream = Groups.streamOf(name);
         if (limits != null && !limits.mayAppendTo(stream)) {
@@ -58,8 +106,7 @@ public final class GroupCommand implements ServerCommand {
         client.async()
                 .beginBlocking(() -> {
                     try {
-                        change.make(client.commands().groups());
-                        return client::replyOk;
+                        return work.make(client.commands().groups());
                     } catch (GroupException | IOException | RuntimeException e) {
                         return () -> {
                             throw GroupReplies.refusal(e);

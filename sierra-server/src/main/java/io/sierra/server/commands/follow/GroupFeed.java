@@ -17,14 +17,18 @@ import io.sierra.server.commands.follow.MemberLedger.Snapshot;
 import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.GroupMember;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.read.EventView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -59,6 +63,9 @@ final class GroupFeed implements Feed, GroupMember {
     private final MemberLedger ledger = new MemberLedger();
     private final Subscription subscription;
 
+    /** Whether any partition has terms that are not plain. Thread of the subscription. */
+    private boolean hasTerms;
+
     // ---- State of the group's thread
 
     private final UnreadablePartitions unreadable;
@@ -92,11 +99,15 @@ final class GroupFeed implements Feed, GroupMember {
                         ? ClientConnection.textOf(subscriber.connection().remoteAddress())
                         : clientName;
         long heartbeatMillis = command.options().heartbeatMillis();
+        EventFilter wanted = eventsOf(command.options());
         this.subscription =
                 subscriptions.openWithoutPartitions(
                         command.window(),
                         heartbeatMillis == 0 ? POSITIONS_MILLIS : heartbeatMillis,
-                        eventsOf(command.options()),
+                        event ->
+                                hasTerms
+                                        ? ledger.givesOut(event, wanted.matches(event))
+                                        : wanted.matches(event),
                         new Delivery());
     }
 
@@ -194,7 +205,22 @@ final class GroupFeed implements Feed, GroupMember {
 
     @Override
     public void assign(SortedMap<Integer, Long> partitions, long generation) {
-        Order.Assign order = new Order.Assign(partitions, generation);
+        assign(new Order.Assign(partitions, generation));
+    }
+
+    @Override
+    public void assign(SortedMap<Integer, Long> partitions, long generation, List<Share> shares) {
+        Map<Integer, PartitionTerms> terms = new HashMap<>();
+        for (int partitionId : partitions.keySet()) {
+            Share share = shares.get(partitionId);
+            if (share.aside().round() != 0) {
+                terms.put(partitionId, PartitionTerms.of(share));
+            }
+        }
+        assign(new Order.Assign(partitions, generation, terms));
+    }
+
+    private void assign(Order.Assign order) {
         if (lastAssign == null || !order.repeats(lastAssign)) {
             lastAssign = order;
             lastGiveUp = null;
@@ -229,6 +255,16 @@ final class GroupFeed implements Feed, GroupMember {
     public Map<Integer, Long> positions(long generation) {
         Snapshot now = ledger.snapshot();
         return now.generation() == generation ? now.positions() : Map.of();
+    }
+
+    @Override
+    public Map<Integer, Long> rounds() {
+        return ledger.rounds();
+    }
+
+    @Override
+    public Unacknowledged unacknowledged(long generation) {
+        return ledger.unacknowledged(generation);
     }
 
     @Override
@@ -295,6 +331,9 @@ final class GroupFeed implements Feed, GroupMember {
 
     /** Goes on with the partitions that it has after an order, and tells the client of a change. */
     private void carryOut(Order order) {
+        if (order instanceof Order.Assign assign) {
+            hasTerms = !assign.terms().isEmpty();
+        }
         Change change = ledger.apply(order);
         if (change != null) {
             subscriber.onAssigned(new Assigned(change.starts()));
@@ -310,6 +349,11 @@ final class GroupFeed implements Feed, GroupMember {
             return subscriber.isReady();
         }
 
+        @Override
+        public boolean hasRoomInWindow() {
+            return !hasTerms || ledger.hasRoom();
+        }
+
         /** Spares the group: the member that got the partition next would end, too. */
         @Override
         public boolean outlivesFailedPartitions() {
@@ -318,7 +362,7 @@ final class GroupFeed implements Feed, GroupMember {
 
         @Override
         public boolean onEvent(long cursor, EventView event) {
-            ledger.onSent(cursor, event.partitionId(), event.partitionSequence());
+            ledger.onSent(cursor, event);
             return subscriber.onEvent(cursor, event);
         }
 

@@ -1,8 +1,10 @@
 package io.sierra.server.commands.follow;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.groups.AsideStream;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
@@ -28,6 +30,10 @@ final class GroupReplies {
     private static final ReplyKey LAST_TIMEOUT = ReplyKey.of("last_timeout");
     private static final ReplyKey CLIENT = ReplyKey.of("client");
     private static final ReplyKey TIME = ReplyKey.of("time");
+    private static final ReplyKey MAX_DELIVERIES = ReplyKey.of("max_deliveries");
+    private static final ReplyKey SET_ASIDE = ReplyKey.of("set_aside");
+    private static final ReplyKey STREAM_ID = ReplyKey.of("stream_id");
+    private static final ReplyKey STREAM_VERSION = ReplyKey.of("stream_version");
 
     private GroupReplies() {}
 
@@ -49,7 +55,7 @@ final class GroupReplies {
             return () -> {
                 RespWriter out = connection.reply();
                 out.arrayHeader(groups.size());
-                groups.forEach(group -> write(group, out));
+                groups.forEach(group -> write(group, limits, out));
             };
         } catch (IOException | RuntimeException e) {
             return () -> {
@@ -59,10 +65,20 @@ final class GroupReplies {
     }
 
     /** Writes a group. Fields about trouble are there only if there is some. */
-    private static void write(Groups.Status status, RespWriter out) {
+    private static void write(Groups.Status status, @Nullable User limits, RespWriter out) {
         List<Integer> unreadable = status.group().unreadable();
         Timeout timeout = status.group().lastTimeout();
-        out.mapHeader(3 + (unreadable.isEmpty() ? 0 : 1) + (timeout == null ? 0 : 1));
+        int maxDeliveries = status.group().maxDeliveries();
+        List<AsideStream> aside =
+                status.group().waiting().stream()
+                        .filter(one -> limits == null || limits.sees(StreamId.of(one.id())))
+                        .toList();
+        out.mapHeader(
+                3
+                        + (unreadable.isEmpty() ? 0 : 1)
+                        + (timeout == null ? 0 : 1)
+                        + (maxDeliveries == 0 ? 0 : 1)
+                        + (aside.isEmpty() ? 0 : 1));
         out.key(GROUP);
         out.bulk(status.name());
         out.key(LAG);
@@ -81,6 +97,25 @@ final class GroupReplies {
             out.key(LAST_TIMEOUT);
             write(timeout.client(), timeout.atMillis(), out);
         }
+        if (maxDeliveries > 0) {
+            out.key(MAX_DELIVERIES);
+            out.integer(maxDeliveries);
+        }
+        if (!aside.isEmpty()) {
+            out.key(SET_ASIDE);
+            out.arrayHeader(aside.size());
+            aside.forEach(stream -> write(stream, out));
+        }
+    }
+
+    private static void write(AsideStream stream, RespWriter out) {
+        out.mapHeader(3);
+        out.key(STREAM_ID);
+        out.bulk(stream.id());
+        out.key(STREAM_VERSION);
+        out.integer(stream.version());
+        out.key(TIME);
+        out.integer(stream.atMillis());
     }
 
     private static void write(Member member, int partitions, RespWriter out) {

@@ -1,6 +1,9 @@
 package io.sierra.server.commands.follow;
 
 import io.sierra.cluster.subscription.Positions;
+import io.sierra.server.groups.Unacknowledged;
+import io.sierra.storage.read.EventView;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +12,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.agrona.ExpandableArrayBuffer;
 import org.agrona.collections.LongArrayQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -36,12 +40,30 @@ final class MemberLedger {
 
     /** What the group tells its member. */
     sealed interface Order {
-        /** Partitions that it has, with the sequences at which new ones begin. */
-        record Assign(SortedMap<Integer, Long> partitions, long generation) implements Order {
+        /**
+         * Partitions that it has, with the sequences at which new ones begin.
+         *
+         * @param terms of those that are not {@link PartitionTerms#PLAIN}
+         */
+        record Assign(
+                SortedMap<Integer, Long> partitions,
+                long generation,
+                Map<Integer, PartitionTerms> terms)
+                implements Order {
+            Assign(SortedMap<Integer, Long> partitions, long generation) {
+                this(partitions, generation, Map.of());
+            }
+
+            PartitionTerms termsOf(int partitionId) {
+                return terms.getOrDefault(partitionId, PartitionTerms.PLAIN);
+            }
+
             /** Whether it changes nothing after this one. */
             boolean repeats(Assign last) {
                 return generation == last.generation
-                        && partitions.keySet().equals(last.partitions.keySet());
+                        && partitions.keySet().equals(last.partitions.keySet())
+                        && partitions.keySet().stream()
+                                .allMatch(id -> termsOf(id).round() == last.termsOf(id).round());
             }
         }
 
@@ -97,8 +119,17 @@ final class MemberLedger {
         /** Number of events that were sent and not acknowledged. */
         int open;
 
+        PartitionTerms terms = PartitionTerms.PLAIN;
+
+        /** First cursor of its round. Acknowledgements of earlier ones do not move it. */
+        long firstCursor;
+
         Partition(int id) {
             this.id = id;
+        }
+
+        boolean hasSuspects() {
+            return acknowledged < terms.suspectsEnd();
         }
     }
 
@@ -114,6 +145,15 @@ final class MemberLedger {
     /** Partition and sequence of each event that was sent and not acknowledged. */
     private final LongArrayQueue unacknowledged = new LongArrayQueue(Long.MIN_VALUE);
 
+    /** Partitions that may still have events which are given out one at a time. */
+    private final List<Partition> suspected = new ArrayList<>();
+
+    /** Stream and version of the last event that was sent. */
+    private final ExpandableArrayBuffer lastStream = new ExpandableArrayBuffer();
+
+    private int lastStreamLengthBytes;
+    private long lastVersion;
+
     private long generation = NONE;
     private long orders;
     private long nextCursor;
@@ -122,7 +162,36 @@ final class MemberLedger {
     private long waitNanos;
     private long acknowledgedNanos = System.nanoTime();
 
-    /** Notes an event that is being sent. */
+    /**
+     * Whether an event is for the client; if not, notes that it is passed.
+     *
+     * @param isWanted whether the filter of the group has it
+     */
+    synchronized boolean givesOut(EventView event, boolean isWanted) {
+        Partition partition = Objects.requireNonNull(reading.get(event.partitionId()));
+        if (isWanted && partition.terms.givesOut(event)) {
+            return true;
+        }
+        onRead(partition, event.partitionSequence() + 1);
+        return false;
+    }
+
+    /** Whether another event may be sent: while there are suspects, only one is open at a time. */
+    synchronized boolean hasRoom() {
+        suspected.removeIf(partition -> !partition.hasSuspects());
+        return suspected.isEmpty() || unacknowledged.isEmpty();
+    }
+
+    /** Notes an event that is being sent, and what names it if it has to be set aside. */
+    synchronized void onSent(long cursor, EventView event) {
+        onSent(cursor, event.partitionId(), event.partitionSequence());
+        lastStreamLengthBytes = event.streamIdLengthBytes();
+        lastStream.checkLimit(lastStreamLengthBytes);
+        event.copyStreamId(lastStream.byteArray(), 0);
+        lastVersion = event.streamVersion();
+    }
+
+    /** Notes the place of an event that is being sent. */
     synchronized void onSent(long cursor, int partitionId, long sequence) {
         assert cursor == nextCursor : "cursor " + cursor + " in place of " + nextCursor;
         Partition partition = Objects.requireNonNull(reading.get(partitionId));
@@ -137,14 +206,17 @@ final class MemberLedger {
 
     /** Notes how far the partitions have been read, events that were left out included. */
     synchronized void onRead(Positions positions) {
-        positions.forEachPartition((partitionId, next) -> {
-            Partition partition = Objects.requireNonNull(reading.get(partitionId));
-            partition.next = Math.max(partition.next, next);
-            if (partition.open == 0 && next > partition.acknowledged) {
-                moved += next - partition.acknowledged;
-                partition.acknowledged = next;
-            }
-        });
+        positions.forEachPartition((partitionId, next) ->
+                onRead(Objects.requireNonNull(reading.get(partitionId)), next));
+    }
+
+    private void onRead(Partition partition, long next) {
+        partition.next = Math.max(partition.next, next);
+        if (partition.open == 0 && next > partition.acknowledged) {
+            boolean isCatchingUp = partition.acknowledged < partition.terms.next();
+            moved += isCatchingUp ? WORTH_STORING : next - partition.acknowledged;
+            partition.acknowledged = next;
+        }
     }
 
     /** Notes that the client has processed everything up to this cursor. */
@@ -154,14 +226,24 @@ final class MemberLedger {
             beginWait();
         }
         while (!unacknowledged.isEmpty() && acknowledgedEnd() <= cursor) {
-            long event = unacknowledged.pollLong();
-            Partition partition =
-                    Objects.requireNonNull(partitions.get((int) (event >>> SEQUENCE_BITS)));
-            long sequence = event & ((1L << SEQUENCE_BITS) - 1);
-            partition.acknowledged = Math.max(partition.acknowledged, sequence + 1);
+            Partition partition = partitionOf(unacknowledged.peekLong());
+            boolean isOfThisRound = acknowledgedEnd() >= partition.firstCursor;
+            long sequence = sequenceOf(unacknowledged.pollLong());
+            if (isOfThisRound) {
+                partition.acknowledged = Math.max(partition.acknowledged, sequence + 1);
+            }
             partition.open--;
             moved += WORTH_STORING;
+            onRead(partition, partition.next); // events that were left out behind it
         }
+    }
+
+    private Partition partitionOf(long event) {
+        return Objects.requireNonNull(partitions.get((int) (event >>> SEQUENCE_BITS)));
+    }
+
+    private static long sequenceOf(long event) {
+        return event & ((1L << SEQUENCE_BITS) - 1);
     }
 
     private long acknowledgedEnd() {
@@ -178,34 +260,43 @@ final class MemberLedger {
         orders++;
         boolean hasChanged =
                 switch (order) {
-                    case Order.Assign(var assigned, long newGeneration) ->
-                            take(assigned, newGeneration);
+                    case Order.Assign assign -> take(assign);
                     case Order.GiveUp(var partitionIds) -> leave(partitionIds);
                 };
         if (!hasChanged) {
             return null;
         }
+        suspected.clear();
+        reading.values().stream().filter(Partition::hasSuspects).forEach(suspected::add);
         SortedMap<Integer, Long> starts = new TreeMap<>();
         reading.forEach((partitionId, partition) -> starts.put(partitionId, partition.next));
         return new Change(starts, acknowledgedEnd());
     }
 
     /** Notes the partitions that it has; returns whether it has to read others than before. */
-    private boolean take(SortedMap<Integer, Long> assigned, long newGeneration) {
-        boolean hasChanged = newGeneration != generation;
+    private boolean take(Order.Assign order) {
+        SortedMap<Integer, Long> assigned = order.partitions();
+        boolean hasChanged = order.generation() != generation;
         if (hasChanged) {
             unacknowledged.clear();
             partitions.clear();
             reading.clear();
             leaving.clear();
-            generation = newGeneration;
+            generation = order.generation();
         }
         leaving.keySet().removeIf(partition -> !assigned.containsKey(partition.id));
         hasChanged |= reading.keySet().removeIf(known -> !assigned.containsKey(known));
         for (Map.Entry<Integer, Long> entry : assigned.entrySet()) {
             int partitionId = entry.getKey();
             Partition partition = partitions.computeIfAbsent(partitionId, Partition::new);
+            PartitionTerms terms = order.termsOf(partitionId);
+            if (terms.round() != partition.terms.round()) {
+                reading.remove(partitionId);
+                leaving.remove(partition);
+                partition.firstCursor = nextCursor;
+            }
             if (!reading.containsKey(partitionId) && !leaving.containsKey(partition)) {
+                partition.terms = terms;
                 partition.next = entry.getValue();
                 partition.acknowledged = entry.getValue();
                 reading.put(partitionId, partition);
@@ -236,6 +327,42 @@ final class MemberLedger {
             }
         }
         return hasChanged;
+    }
+
+    /** Rounds of its partitions, but those that are 0. */
+    synchronized Map<Integer, Long> rounds() {
+        Map<Integer, Long> rounds = new HashMap<>();
+        for (Partition partition : partitions.values()) {
+            if (partition.terms.round() != 0) {
+                rounds.put(partition.id, partition.terms.round());
+            }
+        }
+        return rounds;
+    }
+
+    /** Events that were sent and not acknowledged; none for another generation. */
+    synchronized Unacknowledged unacknowledged(long ofGeneration) {
+        if (ofGeneration != generation) {
+            return Unacknowledged.NONE;
+        }
+        Map<Integer, Long> ends = new HashMap<>();
+        unacknowledged.forEachLong(
+                event -> ends.merge(partitionOf(event).id, sequenceOf(event) + 1, Math::max));
+        return new Unacknowledged(ends, unacknowledged.size() == 1 ? lastEvent() : null);
+    }
+
+    /**
+     * The only open event, which is the last that was sent. Null if its partition has begun anew
+     * since, and earlier events may be open again.
+     */
+    private Unacknowledged.@Nullable Event lastEvent() {
+        long event = unacknowledged.peekLong();
+        Partition partition = partitionOf(event);
+        if (nextCursor <= partition.firstCursor || partition.next <= sequenceOf(event)) {
+            return null;
+        }
+        String stream = lastStream.getStringWithoutLengthUtf8(0, lastStreamLengthBytes);
+        return new Unacknowledged.Event(partition.id, sequenceOf(event), stream, lastVersion);
     }
 
     synchronized Snapshot snapshot() {

@@ -76,7 +76,7 @@ final class SubscribeWords {
     /** Takes a mandatory {@code FROM …}, for all partitions. */
     SubscribePartitions takeStartOfAll() {
         if (!words.isKeyword(FROM)) {
-            throw words.unexpected("FROM or DELETE");
+            throw words.unexpected("FROM or DELETE, or MAXDELIVERIES, RETRY or SKIP");
         }
         takePartitionStarts();
         words.requireEnd();

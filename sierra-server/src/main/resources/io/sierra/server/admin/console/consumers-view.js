@@ -1,6 +1,7 @@
 import {element, emptiness, failure} from './dom.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
+import {SetAside} from './set-aside.js';
 import {Table} from './table.js';
 import {count, counted, duration} from './text.js';
 import {troublesOf} from './upkeep.js';
@@ -11,6 +12,7 @@ const OWN = 'console';
 /** Who is connected, what he follows, and how far he is. */
 export class ConsumersView {
     #session;
+    #setAside;
     #repetition = new Repetition(() => this.#look());
     #said = element('p', {class: 'said', role: 'status'});
     #nobody = emptiness('Nobody besides the console', element('p', {}, 'Clients appear here with what they follow.'));
@@ -21,9 +23,10 @@ export class ConsumersView {
 
     constructor(session) {
         this.#session = session;
+        this.#setAside = new SetAside(session);
         this.element = element('section', {class: 'page', 'aria-labelledby': 'consumers-title'},
             element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said,
-            this.#nobody, this.#groups.element, this.#subscriptions.element, this.#clients.element);
+            this.#nobody, this.#groups.element, this.#setAside.element, this.#subscriptions.element, this.#clients.element);
         this.#nobody.hidden = true;
     }
 
@@ -41,6 +44,7 @@ export class ConsumersView {
             const [groups, subscriptions, clients] = await Promise.all([this.#session.call('ESUBS', 'GROUPS'),
                 this.#session.call('ESUBS', 'POSITIONS', 3), this.#session.call('CLIENT', 'LIST')]);
             this.#groups.show(groups.map(groupRow));
+            this.#setAside.show(groups);
             this.#show(subscriptions.filter((one) => text(one.name) !== OWN),
                 clientsOf(clients).filter((one) => one.name !== OWN));
         } catch (problem) {

@@ -154,12 +154,13 @@ function groupLines(groups) {
 }
 
 /** What is wrong with a group of ESUBS GROUPS, in sentences. */
-export function troublesOf({members, unreadable, last_timeout: timeout}) {
+export function troublesOf({members, unreadable, last_timeout: timeout, set_aside: aside}) {
     return [
         members.length === 0 && 'It has no members.',
         ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} hangs: nothing acknowledged for ${since(hang.time)}.`),
         timeout && Date.now() - timeout.time < RECENT_TIMEOUT_MILLIS
             && `${text(timeout.client)} was silent, and lost its events ${since(timeout.time)} ago.`,
+        aside && `${counted(aside.length, 'stream')} set aside.`,
         unreadable && `No member can read ${unreadable.length === 1 ? `partition ${unreadable[0]}` : counted(unreadable.length, 'partition')}.`,
     ].filter(Boolean);
 }

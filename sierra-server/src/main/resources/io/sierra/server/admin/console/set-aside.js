@@ -1,0 +1,38 @@
+import {element, failure} from './dom.js';
+import {text} from './resp.js';
+import {Table} from './table.js';
+import {count, time} from './text.js';
+
+/** Streams that groups of partitions have set aside, each with a button that gives it out again. */
+export class SetAside {
+    #session;
+    #table = new Table('Set aside', ['Group', 'Stream', ['From version'], 'Since', 'Action']);
+    #said = element('div', {});
+
+    constructor(session) {
+        this.#session = session;
+        this.element = element('div', {}, this.#table.element, this.#said);
+    }
+
+    /** @param groups as ESUBS GROUPS has them */
+    show(groups) {
+        this.#table.show(groups.flatMap(({group, set_aside: streams = []}) => streams.map((one) => this.#row(text(group), one))));
+    }
+
+    #row(group, {stream_id: id, stream_version: version, time: millis}) {
+        const stream = text(id);
+        return [group, element('bdi', {}, stream), count(version), time(millis),
+            giveOutButton(this.#said, () => this.#session.call('EGROUP', group, 'RETRY', stream))];
+    }
+}
+
+/** @param said where a refusal is shown */
+export function giveOutButton(said, giveOut) {
+    const button = element('button', {type: 'button', click: async () => {
+        button.disabled = true;
+        said.replaceChildren();
+        await giveOut().catch((problem) => said.replaceChildren(failure(problem)));
+        button.disabled = false;
+    }}, 'Give out again');
+    return button;
+}
