@@ -26,6 +26,7 @@ import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.ScanRange;
@@ -579,12 +580,60 @@ public final class EventStore implements AutoCloseable {
                         lastVersion,
                         /* id= */ null,
                         /* user= */ null);
+        return give(order, "erased");
+    }
+
+    /**
+     * Takes the oldest events of a stream away altogether. Readers pass over them when this
+     * returns; versions go on. Their room comes back after one to two {@link
+     * StoreOptions#eraseDelayMillis}. Releases that know no expiry refuse the store afterwards.
+     *
+     * @param beforeVersion first one that stays
+     * @return number of events that went
+     * @throws IOException if the order could not be stored
+     */
+    public long trim(StreamId streamId, long beforeVersion) throws IOException {
+        PartitionKey key = partitionKeyOf(streamId);
+        int partitionId = partitioning.partitionOf(key);
+        requireService(partitionId);
+        return give(
+                ExpiryOrders.trim(
+                        reader,
+                        partitionId,
+                        streamId,
+                        key,
+                        reader.watermark(partitionId),
+                        beforeVersion,
+                        /* id= */ null,
+                        /* user= */ null),
+                "trimmed");
+    }
+
+    /** Does the same with all events and snapshots: the stream's next event begins a new life. */
+    public long trimAll(StreamId streamId) throws IOException {
+        PartitionKey key = partitionKeyOf(streamId);
+        int partitionId = partitioning.partitionOf(key);
+        requireService(partitionId);
+        return give(
+                ExpiryOrders.trimAll(
+                        reader,
+                        partitionId,
+                        streamId,
+                        key,
+                        reader.watermark(partitionId),
+                        /* id= */ null,
+                        /* user= */ null),
+                "trimmed");
+    }
+
+    /** Stores an order, and returns the number of its events. */
+    private long give(@Nullable EraseOrder order, String effect) throws IOException {
         if (order == null) {
             return 0;
         }
         if (append(order.partitionKey(), List.of(order.event()))
                 instanceof AppendResult.Refused(Failure failure)) {
-            throw new IOException("nothing is erased: " + failure);
+            throw new IOException("nothing is %s: %s".formatted(effect, failure));
         }
         return order.events();
     }

@@ -32,8 +32,12 @@ public final class Features {
     /** The server has taken one of its streams over from a stray key; older programs stop there. */
     public static final String TAKEOVERS = "takeovers";
 
+    /** Some events have expired, or there are orders or rules for that. */
+    public static final String EXPIRED = "expired";
+
     /** Features that this program knows. */
-    public static final Set<String> KNOWN = Set.of(REPLICAS, TAGS, LONG_IDS, ERASURES, TAKEOVERS);
+    public static final Set<String> KNOWN =
+            Set.of(REPLICAS, TAGS, LONG_IDS, ERASURES, TAKEOVERS, EXPIRED);
 
     /** Features known to programs that read no list yet. */
     public static final Set<String> UNLISTED = Set.of(REPLICAS);
@@ -48,11 +52,18 @@ public final class Features {
         return features.contains(TAGS) ? KeyRule.TAG : KeyRule.NAME;
     }
 
+    /**
+     * Whether a store with these features may have orders to erase events or to let them expire.
+     */
+    public static boolean hasOrders(Set<String> features) {
+        return features.contains(ERASURES) || features.contains(EXPIRED);
+    }
+
     /** Feature without which a transaction must not be stored; null if all releases read it. */
     public static @Nullable String neededBy(
             int partitionId, PartitionKey key, List<NewEvent> events) {
         if (events.size() == 1 && Erasure.isOrder(partitionId, key, events.getFirst())) {
-            return ERASURES;
+            return Erasure.isOrderToExpire(events.getFirst()) ? EXPIRED : ERASURES;
         }
         for (int i = 0; i < events.size(); i++) {
             if (events.get(i).streamId().isLong()) {

@@ -50,6 +50,8 @@ public final class FeatureAgreement {
                             .formatted(StreamId.MAX_SHORT_LENGTH_BYTES),
                     Features.ERASURES,
                     "nothing can be erased",
+                    Features.EXPIRED,
+                    "nothing can be trimmed or expire",
                     Features.TAKEOVERS,
                     "the server cannot write behind a client's events in one of its own streams");
 

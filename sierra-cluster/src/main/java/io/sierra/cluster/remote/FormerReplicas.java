@@ -70,7 +70,7 @@ public final class FormerReplicas {
         BucketStore bucket = bucketOf(partitionId).store();
         long first = Math.max(followed.get(partitionId), bucket.nextErasure(partitionId));
         // Files must not change before the store lists the feature, of which other nodes tell.
-        boolean mayFollow = store.features().contains(Features.ERASURES);
+        boolean mayFollow = Features.hasOrders(store.features());
         List<Long> skipped = new ArrayList<>();
         var _ =
                 reader.scanStream(

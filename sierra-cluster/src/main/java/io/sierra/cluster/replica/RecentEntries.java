@@ -56,7 +56,8 @@ final class RecentEntries {
         }
     }
 
-    private void clear() {
+    /** Forgets all entries. */
+    void clear() {
         entries.clear();
         start = 0;
         bytes = 0;

@@ -21,6 +21,16 @@ record ReplicatedEntry(EncodedEntry encoded) implements ReplicaLog.Entry {
     }
 
     @Override
+    public long span() {
+        return encoded.lastLogIndex() + 1 - encoded.logIndex();
+    }
+
+    @Override
+    public ReplicaLog.Entry withoutFirst(long indexes) {
+        return new ReplicatedEntry(encoded.from(encoded.logIndex() + indexes));
+    }
+
+    @Override
     public int lengthBytes() {
         return encoded.lengthBytes();
     }

@@ -8,6 +8,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import java.io.IOException;
@@ -47,6 +48,9 @@ final class StoredLog implements ReplicaLog {
     /** Known here, since the protocol asks for it all the time. */
     private LogPoint end;
 
+    /** End of the last run that has come from another node; own ones are confirmed. */
+    private long lastGoneIndex;
+
     private int lastLengthBytes;
 
     private @Nullable String readFailure;
@@ -71,8 +75,13 @@ final class StoredLog implements ReplicaLog {
         this.configuration = decodeConfiguration();
         this.end = new LogPoint(logs.lastTerm(partitionId), store.lastLogIndex(partitionId));
         terms.note(store.confirmedLogIndex(partitionId), logs.confirmedTerm(partitionId));
-        logs.unconfirmed(partitionId)
-                .forEach(entry -> terms.note(entry.lastLogIndex(), entry.term()));
+        for (UnconfirmedEntry entry : logs.unconfirmed(partitionId)) {
+            terms.note(entry.logIndex(), entry.term());
+            terms.note(entry.lastLogIndex(), entry.term());
+            if (entry.lost() != null) {
+                lastGoneIndex = entry.lastLogIndex();
+            }
+        }
         terms.note(end.index(), end.term());
     }
 
@@ -83,6 +92,11 @@ final class StoredLog implements ReplicaLog {
     @Override
     public LogPoint end() {
         return end;
+    }
+
+    @Override
+    public long lastGoneIndex() {
+        return lastGoneIndex;
     }
 
     @Override
@@ -131,6 +145,7 @@ final class StoredLog implements ReplicaLog {
                 recent.has(index)
                         ? recent.from(index, MESSAGE_BYTES)
                         : readToSend(index, MESSAGE_BYTES).stream()
+                                .map(entry -> entry.logIndex() < index ? entry.from(index) : entry)
                                 .<Entry>map(ReplicatedEntry::new)
                                 .toList();
         return logs.hasErasures()
@@ -186,7 +201,7 @@ final class StoredLog implements ReplicaLog {
             return fail(index, "it stands for entries that are lost");
         }
         terms.note(index, read.getFirst().term());
-        terms.note(read.getLast().logIndex(), read.getLast().term());
+        terms.note(read.getLast().lastLogIndex(), read.getLast().term());
         return read;
     }
 
@@ -238,8 +253,14 @@ final class StoredLog implements ReplicaLog {
             terms.dropFrom(entry.logIndex());
         }
         terms.note(entry.logIndex(), entry.term());
-        recent.put(entry.logIndex(), new ReplicatedEntry(entry));
-        end = new LogPoint(entry.term(), entry.logIndex());
+        if (entry.kind() == FrameKind.GONE) {
+            lastGoneIndex = entry.lastLogIndex();
+            terms.note(lastGoneIndex, entry.term());
+            recent.clear(); // it has a place for each index
+        } else {
+            recent.put(entry.logIndex(), new ReplicatedEntry(entry));
+        }
+        end = new LogPoint(entry.term(), entry.lastLogIndex());
         lastLengthBytes = entry.lengthBytes();
         long index = logs.configurationIndex(partitionId);
         if (index != configurationIndex || entry.kind() == FrameKind.CONFIGURATION) {

@@ -61,7 +61,7 @@ final class ClusterErasures {
      */
     void followLeftCopies() {
         boolean isFollowing = following != null && following.isAlive();
-        if (!isFollowing && store.features().contains(Features.ERASURES)) {
+        if (!isFollowing && Features.hasOrders(store.features())) {
             following = Thread.startVirtualThread(leftCopies::followErasures);
         }
     }

@@ -24,7 +24,7 @@ final class OwnErasures {
      */
     static EraseStatus of(EventStore store, @Nullable StreamId streamId) throws IOException {
         // First, since a bucket that opens meanwhile brings its orders.
-        String doubt = store.features().contains(Features.ERASURES) ? doubt(store, streamId) : null;
+        String doubt = Features.hasOrders(store.features()) ? doubt(store, streamId) : null;
         EraseStatus status = store.eraseStatus(streamId);
         if (doubt != null && status.waiting() == 0) {
             throw new IOException(doubt);

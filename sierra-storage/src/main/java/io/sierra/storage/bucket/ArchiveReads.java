@@ -129,8 +129,9 @@ final class ArchiveReads implements ArchivedFrames {
         CompletableFuture<Outcome> read =
                 submit(() -> {
                     try (FrameCursor cursor = reader.cursor()) {
-                        MappedPages.read(
-                                () -> cursor.moveTo(location)); // its checksum needs every page
+                        MappedPages.read(() ->
+                                cursor.moveToUnlessGone(location)
+                                        != null); // its checksum needs every page
                         return new Outcome(System.nanoTime(), /* failure= */ null);
                     } catch (IOException e) {
                         return new Outcome(System.nanoTime(), e);

@@ -80,7 +80,8 @@ final class CarriedEntries {
             new FrameEraser()
                     .putWithout(
                             stored,
-                            erasures::concern,
+                            erasures::erase,
+                            erasures::expire,
                             (int) stored.lengthBytes(),
                             frame,
                             new FrameStamp(stored.segment(), fileOffset, 0, 0));

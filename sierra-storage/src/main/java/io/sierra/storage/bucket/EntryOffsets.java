@@ -4,6 +4,7 @@ import io.sierra.storage.concurrent.OwnedBy;
 import java.util.Arrays;
 import java.util.Collections;
 import org.agrona.collections.IntArrayList;
+import org.agrona.collections.LongArrayList;
 
 /**
  * File offsets of one partition's entries in a segment, by log index, in two bytes each. Offsets
@@ -25,13 +26,25 @@ final class EntryOffsets {
 
     private char[] places = {};
     private int count;
+
+    /** Positions of the frames that stand for several entries, and the last index of each. */
+    private final IntArrayList runs = new IntArrayList();
+
+    private final LongArrayList runEnds = new LongArrayList();
+
     private long firstIndex;
 
     /** Adds an entry; it replaces the one at its index and all after that. */
     void put(long logIndex, long fileOffset) {
+        put(logIndex, logIndex, fileOffset);
+    }
+
+    /** The same for a frame that stands for all entries up to an index. */
+    void put(long logIndex, long lastLogIndex, long fileOffset) {
         assert fileOffset % (1 << ALIGNMENT_BITS) == 0 : fileOffset;
-        boolean isBehindGap = logIndex > firstIndex + count; // after lost entries
+        boolean isBehindGap = logIndex > endIndex(); // after lost entries
         if (logIndex < firstIndex || isBehindGap) {
+            cutAt(0);
             firstIndex = logIndex;
         }
         cutBehind(logIndex - 1);
@@ -43,12 +56,26 @@ final class EntryOffsets {
         if (count == places.length) {
             places = Arrays.copyOf(places, count + count / 4 + 16);
         }
+        if (lastLogIndex > logIndex) {
+            runs.addInt(count);
+            runEnds.addLong(lastLogIndex);
+        }
         places[count++] = (char) (fileOffset >>> ALIGNMENT_BITS);
     }
 
     /** Forgets the entries after this one. */
     void cutBehind(long logIndex) {
-        count = Math.clamp(logIndex + 1 - firstIndex, 0, count);
+        if (logIndex + 1 < endIndex()) {
+            cutAt(logIndex < firstIndex ? 0 : positionOf(logIndex) + 1);
+        }
+    }
+
+    private void cutAt(int position) {
+        count = position;
+        while (!runs.isEmpty() && runs.getInt(runs.size() - 1) >= count) {
+            runs.removeAt(runs.size() - 1);
+            runEnds.removeAt(runEnds.size() - 1);
+        }
         while (!pages.isEmpty() && pageStarts.getInt(pages.size() - 1) >= count) {
             pageStarts.removeAt(pages.size() - 1);
             pages.removeAt(pages.size() - 1);
@@ -56,12 +83,27 @@ final class EntryOffsets {
     }
 
     boolean has(long logIndex) {
-        return logIndex >= firstIndex && logIndex < firstIndex + count;
+        return logIndex >= firstIndex && logIndex < endIndex();
+    }
+
+    private long endIndex() {
+        int last = runs.size() - 1;
+        return last < 0 ? firstIndex + count : runEnds.getLong(last) + count - runs.getInt(last);
+    }
+
+    private int positionOf(long logIndex) {
+        int found = Collections.binarySearch(runEnds, logIndex);
+        int next = found >= 0 ? found : -found - 1;
+        long position =
+                next == 0
+                        ? logIndex - firstIndex
+                        : runs.getInt(next - 1) + logIndex - runEnds.getLong(next - 1);
+        return (int) (next < runs.size() ? Math.min(position, runs.getInt(next)) : position);
     }
 
     /** Offset of an entry that it {@link #has}. */
     long fileOffset(long logIndex) {
-        int position = (int) (logIndex - firstIndex);
+        int position = positionOf(logIndex);
         int found = Collections.binarySearch(pageStarts, position);
         long page = pages.getInt(found >= 0 ? found : -found - 2);
         return (page << PAGE_BITS) | ((long) places[position] << ALIGNMENT_BITS);
@@ -70,6 +112,7 @@ final class EntryOffsets {
     long heapBytes() {
         return FIXED_BYTES
                 + (long) places.length * Character.BYTES
+                + (long) runs.capacity() * (Integer.BYTES + Long.BYTES)
                 + 2L * pages.capacity() * Integer.BYTES;
     }
 }

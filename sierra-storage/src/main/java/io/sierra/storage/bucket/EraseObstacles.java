@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.sierra.storage.erase.DamagedPart;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
@@ -56,22 +57,36 @@ final class EraseObstacles {
     }
 
     private void hold(Erasure erasure, String what, String problem) {
+        String streams =
+                erasure.expiry() instanceof Expiry.Prefix prefix
+                        ? prefix.prefix() + "*"
+                        : erasure.streamId().toString();
         reasons.putIfAbsent(
                 erasure,
                 "%s%s of stream '%s': %s. %s (docs/damage.md)"
-                        .formatted(EraseStatus.DAMAGE, what, erasure.streamId(), problem, remedy));
+                        .formatted(EraseStatus.DAMAGE, what, streams, problem, remedy));
     }
 
     /** Notes the erasures that have an event in the damaged parts of a segment. */
     void onDamage(SegmentId segment, List<DamagedPart> damage) throws IOException {
         for (Erasure erasure : batch) {
-            if (!reasons.containsKey(erasure)) {
-                findEventIn(segment.segmentNumber(), damage, erasure);
+            if (erasure.expiry() instanceof Expiry.Prefix) {
+                damage.stream()
+                        .filter(part ->
+                                part.partitionId() == DamagedPart.UNKNOWN
+                                        || part.partitionId() == erasure.partitionId())
+                        .forEach(part -> hold(erasure, "a possible event", part.problem()));
+            }
+            for (Erasure ofStream : erasure.byStream()) {
+                if (!reasons.containsKey(erasure)) {
+                    findEventIn(segment.segmentNumber(), damage, ofStream, erasure);
+                }
             }
         }
     }
 
-    private void findEventIn(int segmentNumber, List<DamagedPart> damage, Erasure erasure)
+    private void findEventIn(
+            int segmentNumber, List<DamagedPart> damage, Erasure erasure, Erasure order)
             throws IOException {
         StreamKey key = StreamKey.of(erasure.streamId(), erasure.partitionId());
         FoundEvent found = new FoundEvent();
@@ -81,7 +96,7 @@ final class EraseObstacles {
             boolean isThere = FrameLocation.segmentNumber(found.location()) == segmentNumber;
             for (DamagedPart part : isThere ? damage : List.<DamagedPart>of()) {
                 if (part.covers(FrameLocation.fileOffset(found.location()))) {
-                    hold(erasure, "version " + version, part.problem());
+                    hold(order, "version " + version, part.problem());
                     return;
                 }
             }

@@ -7,12 +7,11 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.DamagedPart;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.GoneRuns;
 import io.sierra.storage.erase.PacedReading;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
-import io.sierra.storage.index.FoundEvent;
-import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MappedPages;
@@ -20,7 +19,6 @@ import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -37,6 +35,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,6 +53,9 @@ import org.slf4j.LoggerFactory;
  * erased.json notes the erasures               they are gone through again
  * </pre>
  *
+ * <p>Expiries go the same way, but each waits for the whole delay, since the ids of its events are
+ * forgotten afterwards. They begin one batch for each delay at most.
+ *
  * <p>Damage stays as it is in the new file, and holds up only the erasures whose events may be in
  * it ({@link EraseObstacles}).
  *
@@ -65,6 +67,11 @@ final class Eraser implements AutoCloseable {
 
     /** Erasures that may wait: they take memory. */
     static final int MAX_WAITING = 100_000;
+
+    /**
+     * Number of waiting orders from which expiries are refused: rules must not crowd out erasures.
+     */
+    private static final int MAX_WAITING_TO_EXPIRE = MAX_WAITING / 10 * 9;
 
     /** Pause between two looks at what is due. */
     private static final long LOOK_MILLIS = 1_000;
@@ -90,7 +97,7 @@ final class Eraser implements AutoCloseable {
     private final Erasures hidden;
 
     private final Erasures confirmed;
-    private final IntFunction<@Nullable String> damage;
+    private final OrderLookups lookups;
     private final BackgroundTask task;
     private final String temporaryPath;
 
@@ -118,6 +125,7 @@ final class Eraser implements AutoCloseable {
     private List<Erasure> batch = List.of();
 
     private Erasures ofBatch = new Erasures();
+    private boolean hasExpiries;
     private final NavigableSet<Integer> segments = new TreeSet<>();
 
     /** End of the examined segments when the batch is done. */
@@ -127,6 +135,7 @@ final class Eraser implements AutoCloseable {
 
     @Published private volatile long lastLookMillis;
     @Published private volatile long retryMillis = Long.MIN_VALUE;
+    @Published private volatile long lastExpiryMillis;
     @Published private volatile int segmentsLeft;
     @Published private volatile int segmentToEnd = NO_SEGMENT;
     @Published private volatile boolean hasReplaced;
@@ -155,7 +164,7 @@ final class Eraser implements AutoCloseable {
         this.archive = archive;
         this.hidden = hidden;
         this.confirmed = confirmed;
-        this.damage = damage;
+        this.lookups = new OrderLookups(index, damage);
         this.obstacles = new EraseObstacles(files, index, batch, /* isReplicated= */ false);
         this.temporaryPath = SegmentId.bucketDirectory(bucketId) + "/erasing.evts";
         this.task =
@@ -177,7 +186,8 @@ final class Eraser implements AutoCloseable {
     void begin(Collection<PartitionLog> logs, BucketReader reader, int openSegment)
             throws IOException {
         partitionIds = logs.stream().map(PartitionLog::partitionId).toList();
-        boolean hasErased = files.features().has(Features.ERASURES);
+        boolean hasErased =
+                files.features().has(Features.ERASURES) || files.features().has(Features.EXPIRED);
         if (hasErased) {
             deleteLeftOver();
         } else if (!isReplicated()) {
@@ -192,7 +202,7 @@ final class Eraser implements AutoCloseable {
                 }
             }
         }
-        if (!confirmed.isEmpty()) {
+        if (!confirmed.isEmpty() && !hasErased) {
             var _ = files.features().allow(Features.ERASURES, /* isNew= */ false);
         }
     }
@@ -270,9 +280,10 @@ final class Eraser implements AutoCloseable {
         return notes().next(partitionId);
     }
 
-    /** Whether more erasures can wait. */
-    boolean hasRoom() {
-        return confirmed.count() < MAX_WAITING;
+    /** Whether more orders can wait, of those that need this feature. */
+    boolean hasRoom(String feature) {
+        return confirmed.count()
+                < (feature.equals(Features.EXPIRED) ? MAX_WAITING_TO_EXPIRE : MAX_WAITING);
     }
 
     /** Whether there is something to do. To be asked now and then by the bucket's thread. */
@@ -325,9 +336,15 @@ final class Eraser implements AutoCloseable {
     }
 
     private boolean isDue(Erasure erasure, long nowMillis) {
-        return TimeUnit.NANOSECONDS.toMillis(erasure.timeNanos()) + files.eraseDelayMillis()
-                        <= nowMillis
+        return hasWaited(erasure, nowMillis)
+                && (erasure.expiry() == null
+                        || Math.abs(nowMillis - lastExpiryMillis) >= files.eraseDelayMillis())
                 && (nowMillis >= retryMillis || !held.containsKey(keyOf(erasure)));
+    }
+
+    private boolean hasWaited(Erasure erasure, long nowMillis) {
+        return TimeUnit.NANOSECONDS.toMillis(erasure.timeNanos()) + files.eraseDelayMillis()
+                <= nowMillis;
     }
 
     private synchronized boolean isFarewellDue(long nowMillis) {
@@ -392,9 +409,14 @@ final class Eraser implements AutoCloseable {
 
     /** Takes all erasures, also those that are not due: each segment is written once for all. */
     private boolean beginBatch() throws IOException {
+        long now = files.clock().millis();
         List<Erasure> taken;
         synchronized (this) {
-            taken = durable.stream().filter(e -> waiting.containsKey(keyOf(e))).toList();
+            taken =
+                    durable.stream()
+                            .filter(e -> waiting.containsKey(keyOf(e)))
+                            .filter(e -> e.expiry() == null || hasWaited(e, now))
+                            .toList();
             if (taken.isEmpty()) {
                 durable = List.of();
                 return false;
@@ -405,7 +427,7 @@ final class Eraser implements AutoCloseable {
         int last = NO_SEGMENT;
         for (Erasure erasure : taken) {
             ofBatch.add(erasure);
-            addSegmentsOf(erasure);
+            lookups.addSegmentsOf(erasure, segments, obstacles);
             last = Math.max(last, erasure.segmentNumber());
         }
         examined = notes().examinedSegments();
@@ -416,29 +438,15 @@ final class Eraser implements AutoCloseable {
             examined = Math.max(examined, last + 1);
         }
         segmentsLeft = segments.size();
+        hasExpiries = taken.stream().anyMatch(order -> order.expiry() != null);
+        if (hasExpiries) {
+            lastExpiryMillis = now;
+        }
         synchronized (this) {
             batch = taken; // not before: after a failed look-up segments would be left out
             durable = List.of();
         }
         return true;
-    }
-
-    private void addSegmentsOf(Erasure erasure) throws IOException {
-        StreamKey key = StreamKey.of(erasure.streamId(), erasure.partitionId());
-        FoundEvent found = new FoundEvent();
-        long wanted = erasure.lastVersion();
-        while (wanted >= erasure.firstVersion()) {
-            long version = index.lastStreamVersionUpTo(key.high(), key.low(), wanted, found);
-            String loss = version < wanted ? damage.apply(erasure.partitionId()) : null;
-            if (loss != null) {
-                obstacles.onMissing(erasure, wanted, loss);
-            }
-            if (version < erasure.firstVersion()) {
-                return;
-            }
-            segments.add(FrameLocation.segmentNumber(found.location()));
-            wanted = found.firstInSegment() - 1;
-        }
     }
 
     /** Writes a segment again if it has something to erase; returns whether it had. */
@@ -461,7 +469,14 @@ final class Eraser implements AutoCloseable {
                                     partitionIds)
                             : ReplacedEntries.Found.NOTHING;
             SegmentEraser eraser =
-                    new SegmentEraser(segment, ofBatch::concern, dead.offsets()::contains)
+                    new SegmentEraser(segment, ofBatch::erase, dead.offsets()::contains)
+                            .expiring(
+                                    ofBatch::expire,
+                                    hasExpiries
+                                            ? new GoneRuns(
+                                                    id -> !dead.unproven().contains(id),
+                                                    lookups::isLastVersion)
+                                            : null)
                             .passingDamage()
                             .restingUnless(task::isClosed);
             boolean isNeeded = eraser.isNeeded(open(segment), end.dataEnd());
@@ -523,19 +538,13 @@ final class Eraser implements AutoCloseable {
     private void endBatch() throws IOException {
         long now = files.clock().millis();
         Map<Long, String> reasons = new LinkedHashMap<>();
-        Set<Integer> heldPartitions = new HashSet<>();
-        Map<Integer, Long> carriedOut = new HashMap<>();
         for (Erasure erasure : batch) {
             String reason = obstacles.reasonOf(erasure);
             if (reason != null) {
                 reasons.put(keyOf(erasure), reason);
-                heldPartitions.add(erasure.partitionId());
-            } else if (!heldPartitions.contains(erasure.partitionId())) {
-                // The notes have one number for a partition: a start repeats those behind it.
-                carriedOut.merge(erasure.partitionId(), erasure.number(), Math::max);
             }
         }
-        notes().onCarriedOut(carriedOut);
+        notes().onCarriedOut(carriedOut(reasons.keySet()));
         notes().onExamined(examined);
         notes().save();
         logEnd(reasons.values());
@@ -553,6 +562,32 @@ final class Eraser implements AutoCloseable {
             }
             batch = List.of();
         }
+    }
+
+    /**
+     * Number of the last order of each partition before which none waits. The notes have no more: a
+     * start repeats those behind it.
+     */
+    private Map<Integer, Long> carriedOut(Set<Long> heldKeys) {
+        Set<Long> ended =
+                batch.stream()
+                        .map(Eraser::keyOf)
+                        .filter(key -> !heldKeys.contains(key))
+                        .collect(Collectors.toSet());
+        Set<Integer> stopped = new HashSet<>();
+        Map<Integer, Long> numbers = new HashMap<>();
+        for (Erasure erasure : waitingOrders()) {
+            if (!ended.contains(keyOf(erasure))) {
+                stopped.add(erasure.partitionId());
+            } else if (!stopped.contains(erasure.partitionId())) {
+                numbers.merge(erasure.partitionId(), erasure.number(), Math::max);
+            }
+        }
+        return numbers;
+    }
+
+    private synchronized List<Erasure> waitingOrders() {
+        return List.copyOf(waiting.values());
     }
 
     private void logEnd(Collection<String> reasons) {
@@ -583,7 +618,7 @@ final class Eraser implements AutoCloseable {
         synchronized (this) {
             left =
                     waiting.values().stream()
-                            .filter(e -> streamId == null || e.streamId().equals(streamId))
+                            .filter(e -> streamId == null || e.isAbout(streamId))
                             .toList();
             for (int i = 0; i < left.size() && failure == null && !held.isEmpty(); i++) {
                 failure = held.get(keyOf(left.get(i)));

@@ -33,10 +33,11 @@ final class ReplacedEntries implements LogWalk.Listener {
      *
      * @param offsets in the file, of dead entries
      * @param unsure partitions that may have more: damage has taken entries that would tell
+     * @param unproven these, and the others whose logs do not fit, so that nothing was called dead
      */
-    record Found(Set<Long> offsets, Set<Integer> unsure) {
+    record Found(Set<Long> offsets, Set<Integer> unsure, Set<Integer> unproven) {
         /** Result in a store that is no replica. */
-        static final Found NOTHING = new Found(Set.of(), Set.of());
+        static final Found NOTHING = new Found(Set.of(), Set.of(), Set.of());
     }
 
     /**
@@ -53,6 +54,7 @@ final class ReplacedEntries implements LogWalk.Listener {
             walk.read(frames);
         }
         Set<Integer> unsure = new HashSet<>();
+        Set<Integer> unproven = new HashSet<>(entries.withGaps);
         for (Position last : walk.positions()) {
             int id = last.partitionId();
             Position position = end.positionOf(id);
@@ -63,10 +65,11 @@ final class ReplacedEntries implements LogWalk.Listener {
             }
             if (isUnsure || !fits) {
                 entries.offsetsOf(id).clear();
+                unproven.add(id);
             }
         }
         walk.endSegment(end);
-        return new Found(entries.kept(), unsure);
+        return new Found(entries.kept(), unsure, unproven);
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
+import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.ReplicaState;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -171,8 +172,9 @@ public final class ReplicatedLogs implements AutoCloseable {
      * @return false if there is no room for it, or {@link FeatureGate} cannot allow it now
      * @throws MisfitException if the two logs differ before it; nothing has changed then
      */
-    public boolean append(EncodedEntry entry) {
-        PartitionLog log = log(entry.partitionId());
+    public boolean append(EncodedEntry sent) {
+        PartitionLog log = log(sent.partitionId());
+        EncodedEntry entry = sent.isCut() ? chained(sent, log) : sent;
         if (!writer.mayWait(log, entry.lengthBytes(), replacedBytes(log, entry.logIndex()))
                 || !hasRoom(entry.lengthBytes(), entry.kind() == FrameKind.TERM_START)) {
             return false;
@@ -189,14 +191,54 @@ public final class ReplicatedLogs implements AutoCloseable {
             throw new MisfitException(misfit);
         }
         UnconfirmedEntry added = UnconfirmedEntry.of(reader);
-        boolean isAboutErasures = added.erasure() != null || reader.kind() == FrameKind.ERASED;
+        String ofOrders = featureOfOrders(added.erasure());
         if ((reader.hasLongStreamId() && !mayHave(Features.LONG_IDS))
-                || (isAboutErasures && !mayHave(Features.ERASURES))) {
+                || (ofOrders != null && !mayHave(ofOrders))) {
             buffer.position(start);
             return false;
         }
         take(log, entry, added, reader.digest());
         return true;
+    }
+
+    /** X5: gives the rest of a run the sequence and the chain that this log has at its index. */
+    private static EncodedEntry chained(EncodedEntry cut, PartitionLog log) {
+        long sequence = log.nextSequence();
+        int chain = log.digest();
+        for (UnconfirmedEntry held : log.unconfirmed()) {
+            if (held.logIndex() == cut.logIndex()) {
+                sequence = held.firstSequence();
+                chain = held.chain();
+            }
+        }
+        LostEntries run = cut.run();
+        if (run.endSequence() - sequence <= run.lastLogIndex() - run.logIndex()) {
+            throw new MisfitException(
+                    "entries %d to %d of partition %d cannot have the sequences from %d to %d"
+                            .formatted(
+                                    run.logIndex(),
+                                    run.lastLogIndex(),
+                                    run.partitionId(),
+                                    sequence,
+                                    run.endSequence()));
+        }
+        return EncodedEntry.ofGone(run.from(run.logIndex(), sequence, chain));
+    }
+
+    /** Feature that the entry at the reader needs, as an order or as the result of one; or null. */
+    private @Nullable String featureOfOrders(@Nullable Erasure order) {
+        if (order != null) {
+            return order.expiry() == null ? Features.ERASURES : Features.EXPIRED;
+        }
+        if (reader.kind() != FrameKind.ERASED) {
+            return reader.kind() == FrameKind.GONE ? Features.EXPIRED : null;
+        }
+        boolean hasExpired = false;
+        reader.rewindEvents();
+        while (!hasExpired && reader.nextEvent()) {
+            hasExpired = reader.isExpired();
+        }
+        return hasExpired ? Features.EXPIRED : Features.ERASURES;
     }
 
     private boolean mayHave(String feature) {
@@ -272,7 +314,8 @@ public final class ReplicatedLogs implements AutoCloseable {
      * segment, unless the first one {@link #isAtHand}.
      *
      * @param maxBytes of all but the first
-     * @return in their order; empty if they cannot be read
+     * @return in their order, the first one a run that may begin earlier; empty if they cannot be
+     *     read
      */
     public List<EncodedEntry> read(int partitionId, long logIndex, int maxBytes)
             throws IOException {
@@ -325,7 +368,8 @@ public final class ReplicatedLogs implements AutoCloseable {
         ByteBuffer bytes = ByteBuffer.allocate(entry.lengthBytes()).order(ByteOrder.LITTLE_ENDIAN);
         eraser.putWithout(
                 reader,
-                confirmed::concern,
+                confirmed::erase,
+                confirmed::expire,
                 /* lengthBytes= */ 0,
                 bytes,
                 new FrameStamp(reader.segment(), 0, 0, 0));

@@ -25,11 +25,6 @@ final class SegmentEntries implements AutoCloseable {
     /** Read size for single entries, which are far apart: a read has some of them at most. */
     private static final int ENTRY_CHUNK_BYTES = 8 * FileWindow.BLOCK_BYTES;
 
-    private static final int SCAN_CHUNK_BYTES = 16 * FileWindow.BLOCK_BYTES;
-
-    private final BucketFiles files;
-    private final SegmentId segment;
-
     /** Search that goes from entry to entry. */
     private final FrameSearch entrySearch;
 
@@ -49,21 +44,19 @@ final class SegmentEntries implements AutoCloseable {
 
     SegmentEntries(BucketFiles files, int bucketId, int number, boolean isSealed)
             throws IOException {
-        this.files = files;
-        this.segment = files.segment(bucketId, number);
+        SegmentId segment = files.segment(bucketId, number);
         this.number = number;
         this.isSealed = isSealed;
         if (isSealed) {
             checkpoint(files, bucketId, number + 1)
                     .forEach(end -> confirmedEnds.put(end.partitionId(), end.lastLogIndex()));
         }
-        this.entrySearch = open(files, segment, ENTRY_CHUNK_BYTES);
+        this.entrySearch = open(files, segment);
     }
 
-    private static FrameSearch open(BucketFiles files, SegmentId segment, int chunkBytes)
-            throws IOException {
+    private static FrameSearch open(BucketFiles files, SegmentId segment) throws IOException {
         DeviceFile file = files.device().openForReading(segment.dataFile());
-        int length = Math.max(chunkBytes, file.blockBytes());
+        int length = Math.max(ENTRY_CHUNK_BYTES, file.blockBytes());
         return new FrameSearch(segment, file.name(), new FileWindow(file, _ -> {}, length));
     }
 
@@ -82,7 +75,7 @@ final class SegmentEntries implements AutoCloseable {
     static List<Checkpoint.Position> checkpoint(BucketFiles files, int bucketId, int number)
             throws IOException {
         SegmentId segment = files.segment(bucketId, number);
-        try (FrameSearch search = open(files, segment, ENTRY_CHUNK_BYTES)) {
+        try (FrameSearch search = open(files, segment)) {
             List<Checkpoint.Position> positions = search.checkpoint();
             if (positions == null) {
                 throw search.checkpointProblem();
@@ -121,18 +114,18 @@ final class SegmentEntries implements AutoCloseable {
         }
         entrySearch.forget();
         hasEnded = true; // unless it gets there
-        try (FrameWalk frames =
-                FrameWalk.upTo(open(files, segment, SCAN_CHUNK_BYTES), end).from(readEnd)) {
-            FrameReader frame = frames.frame();
-            while (frames.nextIfValid()) {
-                if (frame.kind().isLogEntry() && frame.kind() != FrameKind.LOST) {
-                    partitions
-                            .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsets())
-                            .put(frame.logIndex(), readEnd);
-                }
-                readEnd = frames.fileOffset();
+        // Not in a file of its own: that may be a new one, with runs where this one has entries.
+        FrameWalk frames = FrameWalk.upTo(entrySearch, end).from(readEnd);
+        FrameReader frame = frames.frame();
+        while (frames.nextIfValid()) {
+            if (frame.kind().isLogEntry() && frame.kind() != FrameKind.LOST) {
+                partitions
+                        .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsets())
+                        .put(frame.logIndex(), frame.lastLogIndex(), readEnd);
             }
+            readEnd = frames.fileOffset();
         }
+        entrySearch.forget();
         hasEnded = readEnd < end;
         heapBytes = partitions.values().stream().mapToLong(EntryOffsets::heapBytes).sum();
         if (isSealed && hasEnded) {
@@ -160,6 +153,9 @@ final class SegmentEntries implements AutoCloseable {
         long offset = entries.fileOffset(logIndex);
         if (entrySearch.look(offset) != Verdict.VALID) {
             throw entrySearch.problemAt(offset);
+        }
+        if (entrySearch.frame().kind() == FrameKind.GONE) {
+            return EncodedEntry.ofGone(entrySearch.frame().hole());
         }
         int length = entrySearch.frame().storedBytes();
         ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);

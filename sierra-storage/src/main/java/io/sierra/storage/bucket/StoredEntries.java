@@ -218,13 +218,15 @@ final class StoredEntries implements AutoCloseable {
         readUpTo(segment, endOf(segment, writtenEnd));
         List<EncodedEntry> entries = new ArrayList<>();
         long bytes = 0;
-        for (long index = logIndex; segment.has(partitionId, index); index++) {
+        long index = logIndex;
+        while (segment.has(partitionId, index)) {
             EncodedEntry entry = segment.entry(partitionId, index);
             bytes += entry.lengthBytes();
             if (!entries.isEmpty() && bytes > maxBytes) {
                 break;
             }
             entries.add(entry);
+            index = entry.lastLogIndex() + 1;
         }
         return entries;
     }

@@ -69,7 +69,8 @@ final class Transaction {
         return Features.neededBy(partitionId, partitionKey, events);
     }
 
-    private boolean isErasure() {
+    /** Whether it is an order to erase events or to let them expire. */
+    boolean isErasure() {
         return size() == 1 && Erasure.isOrder(partitionId, partitionKey, events.getFirst());
     }
 

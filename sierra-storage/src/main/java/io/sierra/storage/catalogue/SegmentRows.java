@@ -41,9 +41,12 @@ final class SegmentRows {
                 throw new IOException("the catalogue is not needed any more");
             }
             try {
-                FrameReader frame = cursor.moveTo(locations[i]);
+                FrameReader frame = cursor.moveToUnlessGone(locations[i]);
+                if (frame == null) continue;
                 frame.rewindEvents();
-                while (frame.nextEvent()) rows.add(cursor);
+                while (frame.nextEvent()) {
+                    if (!frame.isExpired()) rows.add(cursor);
+                }
             } catch (CorruptSegmentException e) {
                 LOG.warn("left out of the list of streams: {}", e.getMessage());
             }

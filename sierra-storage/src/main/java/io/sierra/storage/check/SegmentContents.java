@@ -30,6 +30,7 @@ final class SegmentContents implements EventSink {
     public void accept(Item item) {
         switch (item) {
             case Event event -> add(event);
+            case LifeEnd end -> index.withRoom().accept(end);
             case Loss loss -> {
                 lostEvents += loss.endSequence() - loss.firstSequence();
                 IndexCheck.add(index.withRoom(), loss);

@@ -1,29 +1,23 @@
 package io.sierra.storage.erase;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.segment.FrameReader;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.Arrays;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Order to erase events of a stream for good. It is stored as an event {@value #EVENT_NAME} of the
- * stream {@code $erased}, which each partition has for itself. So every replica and every backup
- * has it, and consumers can follow it.
+ * Order to erase events for good, or to let them expire. It is stored as an event of the stream
+ * {@code $erased}, which each partition has for itself. So every replica and every backup has it,
+ * and consumers can follow it.
  *
  * @param partitionId of the events, and of the order
  * @param number version of the order in {@code $erased}
@@ -33,6 +27,8 @@ import org.slf4j.LoggerFactory;
  * @param lastVersion inclusive
  * @param firstSequence of the events in the partition; others are between them
  * @param lastSequence inclusive
+ * @param expiry null unless the events expire: then nobody sees them at all. With a prefix, the
+ *     stream is {@link #STREAM}, with no versions
  */
 public record Erasure(
         int partitionId,
@@ -43,25 +39,46 @@ public record Erasure(
         long firstVersion,
         long lastVersion,
         long firstSequence,
-        long lastSequence) {
+        long lastSequence,
+        @Nullable Expiry expiry) {
     /** Stream with the orders of a partition. */
     public static final StreamId STREAM = OwnStreams.ERASED;
 
-    /** Name of an order. */
+    /** Name of an order to erase. */
     public static final String EVENT_NAME = "StreamErased";
 
     /** Name that readers see in the place of an erased event's own one. */
     public static final String ERASED_NAME = "$erased";
 
     private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
-    private static final JsonFactory JSON = new JsonFactory();
-    private static final String STREAM_FIELD = "stream";
-    private static final String KEY_FIELD = "partition_key";
-    private static final String FIRST_VERSION_FIELD = "first_version";
-    private static final String LAST_VERSION_FIELD = "last_version";
-    private static final String FIRST_SEQUENCE_FIELD = "first_sequence";
-    private static final String LAST_SEQUENCE_FIELD = "last_sequence";
-    private static final String USER_FIELD = "user";
+
+    private static final byte[] TRIM_NAME = Expiry.Trim.EVENT_NAME.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] PREFIX_NAME =
+            Expiry.Prefix.EVENT_NAME.getBytes(StandardCharsets.UTF_8);
+
+    /** An order to erase. */
+    public Erasure(
+            int partitionId,
+            long number,
+            int segmentNumber,
+            long timeNanos,
+            StreamId streamId,
+            long firstVersion,
+            long lastVersion,
+            long firstSequence,
+            long lastSequence) {
+        this(
+                partitionId,
+                number,
+                segmentNumber,
+                timeNanos,
+                streamId,
+                firstVersion,
+                lastVersion,
+                firstSequence,
+                lastSequence,
+                /* expiry= */ null);
+    }
 
     /** Partition key of the orders of a partition, which no other partition has. */
     public static PartitionKey keyOf(int partitionId) {
@@ -80,8 +97,22 @@ public record Erasure(
                 && key.equals(keyOf(partitionId));
     }
 
+    /** Whether an order lets events expire. */
+    public static boolean isOrderToExpire(NewEvent order) {
+        return Arrays.equals(order.name(), TRIM_NAME) || Arrays.equals(order.name(), PREFIX_NAME);
+    }
+
+    /** Name of the event that has this order. */
+    public String eventName() {
+        return switch (expiry) {
+            case null -> EVENT_NAME;
+            case Expiry.Trim _ -> Expiry.Trim.EVENT_NAME;
+            case Expiry.Prefix _ -> Expiry.Prefix.EVENT_NAME;
+        };
+    }
+
     /**
-     * Text of an order.
+     * Text of an order to erase.
      *
      * @param user who gives it; null if users have no names
      */
@@ -93,23 +124,18 @@ public record Erasure(
             long firstSequence,
             long lastSequence,
             @Nullable String user) {
-        ByteArrayOutputStream text = new ByteArrayOutputStream();
-        try (JsonGenerator json = JSON.createGenerator(text)) {
-            json.writeStartObject();
-            json.writeStringField(STREAM_FIELD, streamId.toString());
-            json.writeStringField(KEY_FIELD, partitionKey.toString());
-            json.writeNumberField(FIRST_VERSION_FIELD, firstVersion);
-            json.writeNumberField(LAST_VERSION_FIELD, lastVersion);
-            json.writeNumberField(FIRST_SEQUENCE_FIELD, firstSequence);
-            json.writeNumberField(LAST_SEQUENCE_FIELD, lastSequence);
-            if (user != null) {
-                json.writeStringField(USER_FIELD, user);
-            }
-            json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // nothing is written to a disk
-        }
-        return text.toByteArray();
+        Erasure order =
+                new Erasure(
+                        0,
+                        0,
+                        0,
+                        0,
+                        streamId,
+                        firstVersion,
+                        lastVersion,
+                        firstSequence,
+                        lastSequence);
+        return OrderFields.write(order, partitionKey, user);
     }
 
     /** The order in a frame; null if it holds none. Moves before the first event. */
@@ -139,17 +165,20 @@ public record Erasure(
     public static @Nullable Erasure parse(
             int partitionId, long number, int segmentNumber, long timeNanos, byte[] payload) {
         try {
-            Map<String, String> fields = fields(payload);
+            OrderFields fields = OrderFields.read(payload);
+            Expiry expiry = fields.expiry();
+            boolean hasStream = !(expiry instanceof Expiry.Prefix);
             return new Erasure(
                     partitionId,
                     number,
                     segmentNumber,
                     timeNanos,
-                    StreamId.of(String.valueOf(fields.get(STREAM_FIELD))),
-                    numberIn(fields, FIRST_VERSION_FIELD),
-                    numberIn(fields, LAST_VERSION_FIELD),
-                    numberIn(fields, FIRST_SEQUENCE_FIELD),
-                    numberIn(fields, LAST_SEQUENCE_FIELD));
+                    hasStream ? StreamId.of(fields.text(OrderFields.STREAM)) : STREAM,
+                    hasStream ? fields.number(OrderFields.FIRST_VERSION) : 0,
+                    hasStream ? fields.number(OrderFields.LAST_VERSION) : -1,
+                    fields.number(OrderFields.FIRST_SEQUENCE),
+                    fields.number(OrderFields.LAST_SEQUENCE),
+                    expiry);
         } catch (IOException | IllegalArgumentException e) {
             LOG.warn(
                     "event {} of {} in partition {} is no order to erase: {}",
@@ -172,7 +201,8 @@ public record Erasure(
                 firstVersion,
                 lastVersion,
                 firstSequence,
-                lastSequence);
+                lastSequence,
+                expiry);
     }
 
     /** The same order under another number. */
@@ -186,7 +216,8 @@ public record Erasure(
                 firstVersion,
                 lastVersion,
                 firstSequence,
-                lastSequence);
+                lastSequence,
+                expiry);
     }
 
     /** The same order for the events before this sequence alone. */
@@ -200,32 +231,48 @@ public record Erasure(
                 firstVersion,
                 lastVersion,
                 firstSequence,
-                Math.min(lastSequence, endSequence - 1));
+                Math.min(lastSequence, endSequence - 1),
+                expiry instanceof Expiry.Trim(boolean isAll, long snapshotsEnd)
+                        ? new Expiry.Trim(isAll, Math.min(snapshotsEnd, endSequence))
+                        : expiry);
     }
 
-    private static long numberIn(Map<String, String> fields, String name) {
-        return Long.parseLong(String.valueOf(fields.get(name)));
+    /** Whether the next event of its stream begins a new life. */
+    public boolean endsLife() {
+        return expiry instanceof Expiry.Trim trim && trim.isAll();
+    }
+
+    /** The order as one for each stream that it names: its own, and maybe that of the snapshots. */
+    public List<Erasure> byStream() {
+        if (!(expiry instanceof Expiry.Trim trim) || trim.snapshotsEnd() == 0) {
+            return expiry instanceof Expiry.Prefix ? List.of() : List.of(this);
+        }
+        StreamId snapshots = StreamId.of(streamId + Expiry.SNAPSHOTS_SUFFIX);
+        return List.of(
+                this,
+                new Erasure(
+                        partitionId,
+                        number,
+                        segmentNumber,
+                        timeNanos,
+                        snapshots,
+                        /* firstVersion= */ 0,
+                        Long.MAX_VALUE,
+                        /* firstSequence= */ 0,
+                        trim.snapshotsEnd() - 1,
+                        expiry));
+    }
+
+    /** Whether it may concern events of a stream. */
+    public boolean isAbout(StreamId stream) {
+        return expiry instanceof Expiry.Prefix prefix
+                ? new PrefixOrder(this, prefix).covers(stream)
+                : byStream().stream().anyMatch(order -> order.streamId.equals(stream));
     }
 
     /** Partition key of the stream in the text of an order. */
     public static PartitionKey keyIn(byte[] payload) throws IOException {
-        return PartitionKey.of(UUID.fromString(String.valueOf(fields(payload).get(KEY_FIELD))));
-    }
-
-    private static Map<String, String> fields(byte[] payload) throws IOException {
-        Map<String, String> fields = new HashMap<>();
-        try (JsonParser json = JSON.createParser(new String(payload, StandardCharsets.UTF_8))) {
-            if (json.nextToken() != JsonToken.START_OBJECT) {
-                throw new IOException("its payload is no object");
-            }
-            while (json.nextToken() == JsonToken.FIELD_NAME) {
-                String name = json.currentName();
-                json.nextToken();
-                fields.put(name, json.getText());
-                json.skipChildren();
-            }
-        }
-        return fields;
+        return PartitionKey.of(UUID.fromString(OrderFields.read(payload).text(OrderFields.KEY)));
     }
 
     /** Whether it erases an event of its stream. */

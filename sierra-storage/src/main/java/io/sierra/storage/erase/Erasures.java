@@ -3,18 +3,23 @@ package io.sierra.storage.erase;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 
 /**
- * Erasures of a bucket that readers follow although the bytes may still be in its files. May be
- * used from any thread.
+ * Erasures and expiries of a bucket that readers follow although the bytes may still be in its
+ * files. May be used from any thread.
  */
 public final class Erasures {
     /** None, for files of which nobody has erased anything. */
     public static final Erasures NONE = new Erasures();
 
-    private final ConcurrentMap<StreamId, ErasuresOfStream> byStream = new ConcurrentHashMap<>();
+    private final Map<StreamId, ErasuresOfStream> erased = new ConcurrentHashMap<>();
+    private final Map<StreamId, ErasuresOfStream> trimmed = new ConcurrentHashMap<>();
+
+    /** Orders with a prefix, by partition and number. */
+    private final Map<Integer, Map<Long, PrefixOrder>> prefixes = new ConcurrentHashMap<>();
+
     @Published private volatile int count;
     @Published private volatile int added;
 
@@ -34,9 +39,20 @@ public final class Erasures {
 
     /** Hides the events of an erasure; returns whether it is new. */
     public synchronized boolean add(Erasure erasure) {
-        boolean isNew =
-                byStream.computeIfAbsent(erasure.streamId(), _ -> new ErasuresOfStream())
-                        .add(erasure);
+        boolean isNew = false;
+        if (erasure.expiry() instanceof Expiry.Prefix prefix) {
+            PrefixOrder order = new PrefixOrder(erasure, prefix);
+            isNew =
+                    prefixes.computeIfAbsent(erasure.partitionId(), _ -> new ConcurrentHashMap<>())
+                                    .putIfAbsent(order.number(), order)
+                            == null;
+        }
+        for (Erasure part : erasure.byStream()) {
+            isNew |=
+                    mapOf(part)
+                            .computeIfAbsent(part.streamId(), _ -> new ErasuresOfStream())
+                            .add(part);
+        }
         if (isNew) {
             count++;
             added++;
@@ -44,35 +60,88 @@ public final class Erasures {
         return isNew;
     }
 
+    private Map<StreamId, ErasuresOfStream> mapOf(Erasure erasure) {
+        return erasure.expiry() == null ? erased : trimmed;
+    }
+
     /** Forgets an erasure: it is carried out, or no part of the log any more. */
     public synchronized void remove(Erasure erasure) {
-        ErasuresOfStream ofStream = byStream.get(erasure.streamId());
-        if (ofStream != null && ofStream.remove(erasure)) {
-            count--;
-            if (ofStream.isEmpty()) {
-                byStream.remove(erasure.streamId());
+        boolean isFound = false;
+        Map<Long, PrefixOrder> orders = prefixes.get(erasure.partitionId());
+        if (orders != null && erasure.expiry() instanceof Expiry.Prefix) {
+            isFound = orders.remove(erasure.number()) != null;
+            if (orders.isEmpty()) {
+                prefixes.remove(erasure.partitionId());
             }
         }
+        for (Erasure part : erasure.byStream()) {
+            ErasuresOfStream ofStream = mapOf(part).get(part.streamId());
+            if (ofStream != null && ofStream.remove(part)) {
+                isFound = true;
+                if (ofStream.isEmpty()) {
+                    mapOf(part).remove(part.streamId());
+                }
+            }
+        }
+        if (isFound) {
+            count--;
+        }
     }
 
-    /** Whether one of them erases the event at which the reader stands. */
+    /** Whether one of them erases the event at which the reader stands, or lets it expire. */
     public boolean concern(FrameReader event) {
-        if (count == 0) {
+        return erase(event) || expire(event);
+    }
+
+    /** Whether one of them erases the event, which readers still see then. */
+    public boolean erase(FrameReader event) {
+        return count > 0
+                && !erased.isEmpty()
+                && isAmong(
+                        erased,
+                        event.streamId(),
+                        event.partitionId(),
+                        event.streamVersion(),
+                        event.partitionSequence());
+    }
+
+    /** Whether one of them lets the event expire. */
+    public boolean expire(FrameReader event) {
+        if (count == 0 || (trimmed.isEmpty() && prefixes.isEmpty())) {
             return false;
         }
-        ErasuresOfStream ofStream = byStream.get(event.streamId());
-        return ofStream != null
-                && ofStream.concern(
-                        event.partitionId(), event.streamVersion(), event.partitionSequence());
+        StreamId stream = event.streamId();
+        long sequence = event.partitionSequence();
+        if (isAmong(trimmed, stream, event.partitionId(), event.streamVersion(), sequence)) {
+            return true;
+        }
+        for (PrefixOrder order : prefixes.getOrDefault(event.partitionId(), Map.of()).values()) {
+            if (order.concerns(stream, sequence)) {
+                return true;
+            }
+        }
+        return false;
     }
 
-    /** Whether one of them erases an event of the frame. Moves before its first event. */
+    private static boolean isAmong(
+            Map<StreamId, ErasuresOfStream> orders,
+            StreamId stream,
+            int partitionId,
+            long version,
+            long sequence) {
+        ErasuresOfStream ofStream = orders.get(stream);
+        return ofStream != null && ofStream.concern(partitionId, version, sequence);
+    }
+
+    /** Whether one of them changes an event of the frame. Moves before its first event. */
     public boolean concernAny(FrameReader frame) {
         boolean isFound = false;
         if (count > 0 && frame.kind().hasEvents()) {
             frame.rewindEvents();
             while (!isFound && frame.nextEvent()) {
-                isFound = !frame.isErased() && concern(frame);
+                isFound =
+                        (!frame.isErased() && erase(frame))
+                                || (!frame.isExpired() && expire(frame));
             }
             frame.rewindEvents();
         }

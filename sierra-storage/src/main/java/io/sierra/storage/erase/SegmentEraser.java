@@ -14,6 +14,7 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * every index and every checkpoint stays right.
  *
  * <p>Frames that are no part of their log any more may hold copies of erased events, which nobody
- * finds by an index. They become fillers.
+ * finds by an index. They become fillers. Expired entries become {@link GoneRuns}.
  */
 public final class SegmentEraser {
     private static final int ALIGNMENT_BYTES = 8;
@@ -52,6 +53,9 @@ public final class SegmentEraser {
     private ByteBuffer batch = newBatch(BATCH_BYTES);
 
     private BooleanSupplier isUrgent = () -> true;
+    private Predicate<FrameReader> isExpired = _ -> false;
+    private @Nullable GoneRuns runs;
+    private boolean isPlanned;
 
     /** Damage that was met, by its offset; null if damage is an error. */
     private @Nullable Map<Long, DamagedPart> damage;
@@ -77,6 +81,19 @@ public final class SegmentEraser {
         return this;
     }
 
+    /**
+     * Takes events away altogether from now on.
+     *
+     * @param expired tells such an event, at which the reader stands
+     * @param plan for this file alone; null if their frames are to stay, with the events marked as
+     *     expired
+     */
+    public SegmentEraser expiring(Predicate<FrameReader> expired, @Nullable GoneRuns plan) {
+        isExpired = expired;
+        runs = plan;
+        return this;
+    }
+
     /** Rests while it only reads from now on, unless that is urgent. */
     public SegmentEraser restingUnless(BooleanSupplier urgency) {
         isUrgent = urgency;
@@ -93,20 +110,56 @@ public final class SegmentEraser {
     }
 
     /**
-     * Whether there is anything to erase.
+     * Whether there is anything to erase. Has to be asked first if there are to be runs.
      *
      * @param source the segment's file, which is closed
      * @param dataEnd exclusive end of its frames
      */
     public boolean isNeeded(DeviceFile source, long dataEnd) throws IOException {
+        GoneRuns plan = isPlanned ? null : runs;
+        boolean isNeeded = false;
         try (FrameWalk frames = pacedWalk(source, dataEnd)) {
-            while (frames.next()) {
-                if (damageAt(frames) == null && changes(frames.frame())) {
-                    return true;
+            while ((plan != null || !isNeeded) && frames.next()) {
+                if (damageAt(frames) == null) {
+                    isNeeded |=
+                            (plan != null && addTo(plan, frames.frame()))
+                                    || (!isNeeded && changes(frames.frame()));
+                } else if (plan != null) {
+                    plan.addDamage();
                 }
             }
-            return false;
         }
+        isPlanned = true;
+        return isNeeded;
+    }
+
+    /** Returns whether the frame has events, which all go. */
+    private boolean addTo(GoneRuns plan, FrameReader frame) throws IOException {
+        FrameKind kind = frame.kind();
+        if (isDeadEntry(frame) || kind == FrameKind.FILLER || kind == FrameKind.DURABLE_END) {
+            plan.addRoom(frame);
+        } else if (plan.isFor(frame.partitionId())
+                && (kind == FrameKind.GONE || isAllExpired(frame))) {
+            plan.addExpired(frame);
+            return kind != FrameKind.GONE;
+        } else {
+            plan.addKept(frame);
+        }
+        return false;
+    }
+
+    /** Marks alone do not count: a replica may get them before the order is old enough. */
+    private boolean isAllExpired(FrameReader frame) {
+        boolean isOrdered = false;
+        frame.rewindEvents();
+        while (frame.kind().hasEvents() && frame.nextEvent()) {
+            if (isExpired.test(frame)) {
+                isOrdered = true;
+            } else if (!frame.isExpired()) {
+                return false;
+            }
+        }
+        return isOrdered;
     }
 
     /** The damage that a walk has just met; null if it stands at a frame. */
@@ -141,7 +194,9 @@ public final class SegmentEraser {
         if (frame.kind().hasEvents()) {
             frame.rewindEvents();
             while (!isFound && frame.nextEvent()) {
-                isFound = !frame.isErased() && isErased.test(frame);
+                isFound =
+                        (!frame.isErased() && isErased.test(frame))
+                                || (!frame.isExpired() && isExpired.test(frame));
             }
         }
         return isFound;
@@ -200,6 +255,9 @@ public final class SegmentEraser {
 
     private void write(DeviceFile source, long dataEnd, long nowNanos, Output output)
             throws IOException {
+        if (runs != null && !isPlanned) {
+            throw new IllegalStateException("the runs are not planned");
+        }
         expected = 1;
         try (FrameWalk frames = FrameWalk.upTo(new FrameSearch(segment, source), dataEnd)) {
             FrameReader frame = frames.frame();
@@ -216,17 +274,24 @@ public final class SegmentEraser {
                     continue;
                 }
                 long at = frame.fileOffset();
-                int length = Math.toIntExact(frames.fileOffset() - at);
+                int planned = runs == null ? -1 : runs.lengthAt(frame);
+                if (planned == 0) {
+                    continue;
+                }
+                int length = planned > 0 ? planned : frame.storedBytes();
                 if (batch.remaining() < length) {
                     output.write(batch.flip(), start);
                     start = at;
                     batch = batch.capacity() < length ? newBatch(length) : batch.clear();
                 }
-                int contentEnd = put(frame, nowNanos);
+                int contentEnd =
+                        runs != null && planned > 0
+                                ? putHole(frame, runs.runAt(frame), length)
+                                : put(frame, nowNanos);
                 if (at + length - start - contentEnd >= LEAST_GAP_BYTES) {
                     batch.limit(contentEnd).position(0);
                     output.write(batch, start);
-                    start = frames.fileOffset();
+                    start = at + length;
                     batch.clear();
                 } else {
                     batch.put(new byte[(int) (at + length - start) - batch.position()]);
@@ -249,17 +314,17 @@ public final class SegmentEraser {
 
     /** Puts a frame, or what takes its place; returns where its contents end in the batch. */
     private int put(FrameReader frame, long nowNanos) {
-        FrameStamp stamp =
-                new FrameStamp(segment, frame.fileOffset(), frame.durableEnd(), frame.watermark());
-        int start = batch.position();
         int length = Math.toIntExact(frame.lengthBytes());
-        if (isDeadEntry(frame)) {
-            encoder.encodeFiller(batch, stamp, length);
-            return aligned(start + FrameReader.HEADER_BYTES);
+        if (isDeadEntry(frame) || frame.kind() == FrameKind.FILLER) {
+            return putHole(frame, /* run= */ null, length);
         }
+        if (frame.kind() == FrameKind.GONE) {
+            return putHole(frame, frame.hole(), length);
+        }
+        FrameStamp stamp = stampOf(frame);
         expected = hash(expected, frame);
         if (hasErased(frame) || frame.kind() == FrameKind.ERASED) {
-            return aligned(eraser.putWithout(frame, isErased, length, batch, stamp));
+            return aligned(eraser.putWithout(frame, isErased, isExpired, length, batch, stamp));
         }
         if (frame.kind() == FrameKind.CHECKPOINT) {
             eraser.putCheckpoint(frame, nowNanos, batch, stamp);
@@ -267,6 +332,22 @@ public final class SegmentEraser {
             frame.copyFrame(batch);
         }
         return batch.position();
+    }
+
+    /** The same for a gone frame, or a filler if there is no run, in the place of a frame. */
+    private int putHole(FrameReader frame, @Nullable LostEntries run, int lengthBytes) {
+        int start = batch.position();
+        if (run == null) {
+            encoder.encodeFiller(batch, stampOf(frame), lengthBytes);
+            return start + FrameReader.HEADER_BYTES;
+        }
+        expected = hash(expected, frame.fileOffset(), run.digest());
+        encoder.encodeGone(batch, stampOf(frame), run, lengthBytes);
+        return start + (int) run.lengthBytes();
+    }
+
+    private FrameStamp stampOf(FrameReader frame) {
+        return new FrameStamp(segment, frame.fileOffset(), frame.durableEnd(), frame.watermark());
     }
 
     private static int aligned(int offset) {
@@ -304,12 +385,16 @@ public final class SegmentEraser {
     }
 
     private static long hash(long before, DamagedPart damaged) {
-        return (before * HASH_FACTOR + damaged.start()) * HASH_FACTOR + damaged.end();
+        return hash(before, damaged.start(), damaged.end());
     }
 
     private static long hash(long before, FrameReader frame) {
         return frame.kind().isLogEntry()
-                ? (before * HASH_FACTOR + frame.fileOffset()) * HASH_FACTOR + frame.digest()
+                ? hash(before, frame.fileOffset(), frame.digest())
                 : before;
+    }
+
+    private static long hash(long before, long fileOffset, long contents) {
+        return (before * HASH_FACTOR + fileOffset) * HASH_FACTOR + contents;
     }
 }

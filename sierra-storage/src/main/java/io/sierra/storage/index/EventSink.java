@@ -13,7 +13,7 @@ public interface EventSink {
      */
     void accept(Item item);
 
-    /** Event, or a number of lost ones. */
+    /** Event, a number of lost or expired ones, or the end of a life. */
     sealed interface Item {
         /** Offset in bytes of its frame; a multiple of 8. */
         long frameFileOffset();
@@ -40,8 +40,8 @@ public interface EventSink {
             implements Item {}
 
     /**
-     * Place of lost events, which a frame of kind LOST marks. The partition's next event has the
-     * sequence {@code endSequence}; its streams may continue after a gap.
+     * Place of lost events, or expired ones, which a frame marks. The partition's next event has
+     * the sequence {@code endSequence}; its streams may continue after a gap.
      *
      * @param endSequence exclusive, more than the first one unless no event is lost
      * @param versions that are known to be lost; there may be more
@@ -53,4 +53,12 @@ public interface EventSink {
             List<LostEntries.Versions> versions,
             long frameFileOffset)
             implements Item {}
+
+    /**
+     * Order that ends the life of a stream; it follows as an {@link Event}, too.
+     *
+     * @param keyHigh upper half of the key of the stream's lives
+     * @param number of the order in its partition
+     */
+    record LifeEnd(long keyHigh, long keyLow, long number, long frameFileOffset) implements Item {}
 }

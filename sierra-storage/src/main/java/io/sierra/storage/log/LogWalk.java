@@ -147,7 +147,7 @@ public final class LogWalk {
         listener.onFrame(frame);
         switch (frame.kind()) {
             case CHECKPOINT -> onCheckpoint(frame);
-            case EVENTS, ERASED, TERM_START, LOST, CONFIGURATION -> onEntry(frame);
+            case EVENTS, ERASED, TERM_START, LOST, GONE, CONFIGURATION -> onEntry(frame);
             case REPLICAS -> frame.replicas().forEach(this::onReplica);
             case DURABLE_END, FILLER -> {}
         }

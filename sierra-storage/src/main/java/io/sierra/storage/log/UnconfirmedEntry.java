@@ -4,7 +4,6 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.index.EventSink;
 import io.sierra.storage.read.StreamKey;
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
 import java.util.List;
@@ -12,16 +11,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An entry of a partition's log that is written but not confirmed: no index knows it yet. Or a
- * frame that stands for one or more lost entries.
+ * frame that stands for one or more lost or gone entries.
  *
- * @param lastLogIndex equal to the log index, except for lost entries
+ * @param lastLogIndex equal to the log index, except for those
  * @param endSequence exclusive
  * @param chain digest of the entry before
  * @param segmentNumber of its frame
  * @param fileOffset of its frame
  * @param lengthBytes of its frame
  * @param events as {@link #putEvent} puts them
- * @param lost versions that are known to be lost; null if the entry itself is there
+ * @param lost versions that such a frame names; null if the entry itself is there
  * @param erasure that the entry orders; null if it does not
  */
 public record UnconfirmedEntry(
@@ -108,7 +107,7 @@ public record UnconfirmedEntry(
                 frame.fileOffset(),
                 frame.storedBytes(),
                 events,
-                frame.kind() == FrameKind.LOST ? frame.lostVersions() : null,
+                frame.kind().isHole() ? frame.lostVersions() : null,
                 erasure);
     }
 
@@ -157,6 +156,11 @@ public record UnconfirmedEntry(
         if (lost != null) {
             index.accept(
                     new EventSink.Loss(partitionId, firstSequence, endSequence, lost, fileOffset));
+        }
+        if (erasure != null && erasure.endsLife()) {
+            StreamKey lives = StreamKey.ofLives(erasure.streamId(), partitionId);
+            index.accept(
+                    new EventSink.LifeEnd(lives.high(), lives.low(), erasure.number(), fileOffset));
         }
         for (int at = 0; at < events.length; at += LONGS_PER_EVENT) {
             index.accept(

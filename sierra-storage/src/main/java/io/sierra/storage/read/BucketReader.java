@@ -4,6 +4,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
@@ -146,7 +147,7 @@ public final class BucketReader {
         return index.findEvent(
                 id.mostSignificantBits(),
                 id.leastSignificantBits(),
-                location -> isEvent(cursor.moveTo(location), id, wanted));
+                location -> isEvent(cursor.moveToUnlessGone(location), id, wanted));
     }
 
     /**
@@ -156,7 +157,8 @@ public final class BucketReader {
      */
     public boolean find(EventId id, ReadHint hint, Wanted wanted, FrameCursor cursor)
             throws IOException {
-        return (hint.leadsToFrame() && isEvent(cursor.moveTo(hint.location()), id, wanted))
+        return (hint.leadsToFrame()
+                        && isEvent(cursor.moveToUnlessGone(hint.location()), id, wanted))
                 || find(id, wanted, cursor);
     }
 
@@ -167,7 +169,10 @@ public final class BucketReader {
         boolean test(int partitionId, long partitionSequence);
     }
 
-    private static boolean isEvent(FrameReader frame, EventId id, Wanted wanted) {
+    private static boolean isEvent(@Nullable FrameReader frame, EventId id, Wanted wanted) {
+        if (frame == null) {
+            return false;
+        }
         frame.rewindEvents();
         while (frame.nextEvent()) {
             if (frame.eventIdMostSignificantBits() == id.mostSignificantBits()
@@ -208,17 +213,44 @@ public final class BucketReader {
      *
      * @param version that {@link #lastVersionUpTo} has found
      * @param found its result; afterwards that of the returned version
-     * @return version of that event, or -1 if there is none; less than was asked for if that one is
-     *     lost
+     * @return version of that event, or -1 if there is none, or it is gone; less than was asked for
+     *     if that one is lost
      */
     public long moveToLast(
             FrameCursor cursor, StreamId streamId, StreamKey stream, long version, FoundEvent found)
             throws IOException {
         long last = version;
-        while (last >= 0 && !moveToVersion(cursor, found.location(), streamId, last)) {
-            last = lastVersionUpTo(stream, firstLost(cursor.frame(), stream, last) - 1, found);
+        while (last >= 0) {
+            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            if (frame == null || frame.kind() == FrameKind.GONE) {
+                return -1;
+            }
+            if (moveToVersion(frame, streamId, last)) {
+                break;
+            }
+            last = lastVersionUpTo(stream, firstLost(frame, stream, last) - 1, found);
         }
         return last;
+    }
+
+    /** Whether a version of a stream has expired; false if it is not confirmed. */
+    public boolean hasExpired(FrameCursor cursor, int partitionId, StreamId streamId, long version)
+            throws IOException {
+        FoundEvent found = new FoundEvent();
+        return lastVersionUpTo(StreamKey.of(streamId, partitionId), version, found) == version
+                && cursor.isExpiredAt(found.location(), streamId, version);
+    }
+
+    /** See {@link EventReader#lifeStart}. */
+    long lifeStart(int partitionId, StreamId streamId) throws IOException {
+        FoundEvent found = new FoundEvent();
+        if (lastVersionUpTo(StreamKey.ofLives(streamId, partitionId), Long.MAX_VALUE, found) < 0) {
+            return 0;
+        }
+        try (FrameCursor cursor = cursor()) {
+            Erasure order = Erasure.in(cursor.moveTo(found.location()));
+            return order == null ? 0 : order.lastVersion() + 1;
+        }
     }
 
     /** First of the lost versions around this one, as their frame tells. */
@@ -300,10 +332,8 @@ public final class BucketReader {
     }
 
     /** Moves to an event; false if it is lost for good. */
-    private boolean moveToVersion(
-            FrameCursor cursor, long location, StreamId streamId, long streamVersion)
+    private boolean moveToVersion(FrameReader frame, StreamId streamId, long streamVersion)
             throws IOException {
-        FrameReader frame = cursor.moveTo(location);
         if (frame.kind() == FrameKind.LOST) {
             return false;
         }

@@ -6,19 +6,22 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.OrderFields;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Event that orders to erase others, see {@link Erasure}. It belongs into their partition.
+ * Event that orders to erase others, or to let them expire, see {@link Erasure}. It belongs into
+ * their partition.
  *
  * @param firstVersion of the events that there are, inclusive
  * @param lastVersion inclusive
  */
 public record EraseOrder(
         long firstVersion, long lastVersion, PartitionKey partitionKey, NewEvent event) {
-    private static final byte[] NAME = Erasure.EVENT_NAME.getBytes(StandardCharsets.UTF_8);
+
     private static final byte[] NO_METADATA = {};
 
     /**
@@ -42,13 +45,35 @@ public record EraseOrder(
             @Nullable EventId id,
             @Nullable String user)
             throws IOException {
+        Erasure order =
+                find(
+                        reader,
+                        partitionId,
+                        streamId,
+                        partitionKey,
+                        watermark,
+                        new ScanRange(firstVersion, lastVersion, /* isBackwards= */ false),
+                        /* expiry= */ null);
+        return order == null ? null : of(order, partitionKey, id, user);
+    }
+
+    /** The order for the events that a range has now; null if it has none. */
+    static @Nullable Erasure find(
+            EventReader reader,
+            int partitionId,
+            StreamId streamId,
+            PartitionKey partitionKey,
+            long watermark,
+            ScanRange versions,
+            @Nullable Expiry expiry)
+            throws IOException {
         long[] first = {-1, -1};
         long[] last = {-1, -1};
         var _ =
                 reader.scanStream(
                         streamId,
                         partitionKey,
-                        new ScanRange(firstVersion, lastVersion, /* isBackwards= */ false),
+                        versions,
                         /* count= */ 1,
                         watermark,
                         event -> note(event, first));
@@ -59,22 +84,43 @@ public record EraseOrder(
                 reader.scanStream(
                         streamId,
                         partitionKey,
-                        new ScanRange(firstVersion, lastVersion, /* isBackwards= */ true),
+                        new ScanRange(versions.first(), versions.last(), /* isBackwards= */ true),
                         /* count= */ 1,
                         watermark,
                         event -> note(event, last));
-        byte[] payload =
-                Erasure.payload(streamId, partitionKey, first[0], last[0], first[1], last[1], user);
+        // They may have expired between the two reads.
+        return last[0] < 0
+                ? null
+                : new Erasure(
+                        partitionId,
+                        0,
+                        0,
+                        0,
+                        streamId,
+                        first[0],
+                        last[0],
+                        first[1],
+                        last[1],
+                        expiry);
+    }
+
+    /** The event with an order for a stream of this key. */
+    static EraseOrder of(
+            Erasure order, PartitionKey key, @Nullable EventId id, @Nullable String user) {
         NewEvent event =
                 new NewEvent(
                         Erasure.STREAM,
-                        NAME,
+                        order.eventName().getBytes(StandardCharsets.UTF_8),
                         id,
                         new ExpectedVersion.Any(),
                         NewEvent.NOW,
-                        payload,
+                        OrderFields.write(order, key, user),
                         NO_METADATA);
-        return new EraseOrder(first[0], last[0], Erasure.keyOf(partitionId), event);
+        return new EraseOrder(
+                order.firstVersion(),
+                order.lastVersion(),
+                Erasure.keyOf(order.partitionId()),
+                event);
     }
 
     private static boolean note(EventView event, long[] numbers) {

@@ -103,7 +103,15 @@ public interface EventReader {
                 != ScanRange.NO_MORE;
     }
 
-    /** Version of the last event of a stream, or -1 if it has none. */
+    /**
+     * Version at which the present life of a stream begins: 0, or the one after the last order that
+     * has trimmed all of it.
+     */
+    default long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
+        throw new IOException("the lives of streams are not known here");
+    }
+
+    /** Last version that a stream was given, though its event may have expired; -1 if none was. */
     long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException;
 
@@ -120,8 +128,8 @@ public interface EventReader {
     }
 
     /**
-     * Whether there is a stream of this id, whatever its partition key. Without an index, this
-     * reads the log until an event of the stream turns up.
+     * Whether there is a stream of this id with an event, whatever its partition key. Without an
+     * index, this reads the log until an event of the stream turns up.
      *
      * @param watermarks of all partitions, by their id
      * @throws PartitionFailedException if there is none, but it may be lost: a partition is out of

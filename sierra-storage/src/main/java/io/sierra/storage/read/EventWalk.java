@@ -6,7 +6,8 @@ import java.io.IOException;
 
 /**
  * Goes from event to event of a stream or a partition, in either direction, and passes over events
- * that are lost for good. Looks up several places at once. For one read on one thread.
+ * that are lost for good or have expired. Looks up several places at once. For one read on one
+ * thread.
  */
 abstract class EventWalk {
     /** A number that is in no range. */
@@ -161,7 +162,7 @@ abstract class EventWalk {
     private long behindSegment(long wanted) throws IOException {
         FoundEvent found = new FoundEvent();
         if (lastUpTo(wanted, found) != wanted) {
-            throw new IOException("the index has lost number " + wanted);
+            return wanted + step; // it has expired since its place was looked up
         }
         return isBackwards() ? found.firstInSegment() - 1 : found.lastInSegment() + 1;
     }

@@ -1,5 +1,6 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.FrameLocation;
@@ -9,6 +10,7 @@ import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.PackedTable;
 import io.sierra.storage.read.DataFiles.DataFile;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -52,6 +54,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private long judgedPlace = -1;
 
     private boolean isJudgedErased;
+    private boolean isJudgedExpired;
 
     /** Result that is not used; without it, nothing would have to be read. */
     @SuppressWarnings("unused")
@@ -84,12 +87,34 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * @throws CorruptSegmentException if the frame is not as written
      */
     public FrameReader moveTo(long location) throws IOException {
+        FrameReader reader = moveToUnlessGone(location);
+        if (reader == null) {
+            throw new IOException(
+                    "%s: the frame at offset %d has expired"
+                            .formatted(
+                                    files.of(FrameLocation.segmentNumber(location)).description(),
+                                    FrameLocation.fileOffset(location)));
+        }
+        return reader;
+    }
+
+    /**
+     * The same for a place from an index, which may be older than the segment's file.
+     *
+     * @return null if the frame has expired, and is part of a run that begins elsewhere
+     */
+    public @Nullable FrameReader moveToUnlessGone(long location) throws IOException {
         if (isOfWriter) {
             archived.requireAtHand(location);
         }
         try {
-            return moveTo(
-                    FrameLocation.segmentNumber(location), FrameLocation.fileOffset(location));
+            FrameReader reader =
+                    moveTo(
+                            FrameLocation.segmentNumber(location),
+                            FrameLocation.fileOffset(location));
+            return reader == null || (pieces != null && reader.kind() == FrameKind.FILLER)
+                    ? null
+                    : reader;
         } catch (CorruptSegmentException e) {
             close(); // else the next move to the same place would do nothing
             onDamagedFrame.accept(location);
@@ -97,7 +122,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
     }
 
-    private FrameReader moveTo(int segmentNumber, long fileOffset) throws IOException {
+    private @Nullable FrameReader moveTo(int segmentNumber, long fileOffset) throws IOException {
         FrameReader reader = frame;
         if (reader == null || reader.segment().segmentNumber() != segmentNumber) {
             reader = openSegment(segmentNumber);
@@ -106,7 +131,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
         } else if (Objects.requireNonNull(lease).isOutdated()) {
             reader = openSegment(segmentNumber); // the old file may have what is erased since
         }
-        moveToPiece(reader, fileOffset);
+        if (!moveToPiece(reader, fileOffset)) {
+            return null;
+        }
         long mappedBytes = mappedBytes();
         try {
             reader.moveTo(fileOffset);
@@ -116,12 +143,18 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
     }
 
-    private void moveToPiece(FrameReader reader, long fileOffset) {
+    /** Returns false, and does not move, if a packed file leaves the place out. */
+    private boolean moveToPiece(FrameReader reader, long fileOffset) {
         PackedTable table = pieces;
         if (table == null) {
-            return;
+            return true;
         }
         int wanted = table.pieceAt(fileOffset);
+        if (wanted >= 0
+                && fileOffset - table.startOf(wanted)
+                        >= table.endOf(wanted) - table.placeOf(wanted)) {
+            return false;
+        }
         if (wanted != piece && wanted >= 0) {
             MemorySegment file = Objects.requireNonNull(lease).segment();
             long place = table.placeOf(wanted);
@@ -129,6 +162,26 @@ public final class FrameCursor implements EventView, AutoCloseable {
                     file.asSlice(place, table.endOf(wanted) - place), table.startOf(wanted));
             piece = wanted;
         }
+        return true;
+    }
+
+    /**
+     * Whether an event has expired. The cursor stands anywhere afterwards.
+     *
+     * @param location that the index has for it
+     */
+    boolean isExpiredAt(long location, StreamId streamId, long version) throws IOException {
+        FrameReader event = moveToUnlessGone(location);
+        if (event == null || event.kind() == FrameKind.GONE) {
+            return true;
+        }
+        event.rewindEvents();
+        while (event.nextEvent()) {
+            if (event.streamVersion() == version && event.hasStreamId(streamId.utf8())) {
+                return isExpired();
+            }
+        }
+        return false;
     }
 
     /**
@@ -148,7 +201,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
         int segmentNumber = FrameLocation.segmentNumber(locations[next]);
         if (frame == null || frame.segment().segmentNumber() != segmentNumber) {
-            moveTo(locations[next]);
+            var _ = moveToUnlessGone(locations[next]);
         }
         MemorySegment data = Objects.requireNonNull(lease).segment();
         MappedPages.throwPendingError(); // of the look-up of the locations
@@ -176,14 +229,16 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /** Maps the segment again: the open one grows, and the frame may be after the old end. */
-    private FrameReader moveInGrownFile(
+    private @Nullable FrameReader moveInGrownFile(
             int segmentNumber, long fileOffset, long mappedBefore, CorruptSegmentException failure)
             throws IOException {
         FrameReader reader = openSegment(segmentNumber);
         if (mappedBytes() == mappedBefore) {
             throw failure;
         }
-        moveToPiece(reader, fileOffset);
+        if (!moveToPiece(reader, fileOffset)) {
+            return null;
+        }
         reader.moveTo(fileOffset);
         return reader;
     }
@@ -291,13 +346,24 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     @Override
     public boolean isErased() {
+        judge();
+        return isJudgedErased;
+    }
+
+    /** Whether the event has expired: nobody may see it. */
+    public boolean isExpired() {
+        judge();
+        return isJudgedExpired;
+    }
+
+    private void judge() {
         FrameReader event = frame();
         long place = event.eventFileOffset();
         if (place != judgedPlace) {
-            isJudgedErased = event.isErased() || (!erasures.isEmpty() && erasures.concern(event));
+            isJudgedExpired = event.isExpired() || erasures.expire(event);
+            isJudgedErased = isJudgedExpired || event.isErased() || erasures.erase(event);
             judgedPlace = place;
         }
-        return isJudgedErased;
     }
 
     @Override

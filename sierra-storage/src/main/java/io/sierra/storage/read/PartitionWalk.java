@@ -2,7 +2,6 @@ package io.sierra.storage.read;
 
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 
@@ -30,7 +29,10 @@ final class PartitionWalk extends EventWalk {
 
     @Override
     long moveTo(long place, long wanted) throws IOException {
-        FrameReader frame = cursor.moveTo(place);
+        FrameReader frame = cursor.moveToUnlessGone(place);
+        if (frame == null) {
+            return after(wanted);
+        }
         if (isLost(frame, partitionId, wanted)) {
             return after(frame);
         }
@@ -42,7 +44,7 @@ final class PartitionWalk extends EventWalk {
                                     cursor.description(), frame.fileOffset(), wanted, partitionId));
         }
         frame.moveToEvent((int) event);
-        return wanted;
+        return cursor.isExpired() ? after(wanted) : wanted;
     }
 
     @Override
@@ -50,12 +52,18 @@ final class PartitionWalk extends EventWalk {
         return index.lastSequenceUpTo(partitionId, wanted, found);
     }
 
-    /** Passes lost sequences: the index has the first, which leads to the frame of them all. */
+    /** Passes a hole: the index has its first sequence, which leads to the frame of them all. */
     @Override
     long behindMissing(long missing) throws IOException {
         FoundEvent found = new FoundEvent();
-        if (lastUpTo(missing, found) >= 0) {
-            FrameReader frame = cursor.moveTo(found.location());
+        long before = lastUpTo(missing, found);
+
+        if (before >= 0) {
+            cursor.close(); // its file may be older than the index
+            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            if (frame == null) { // the run has joined an earlier one
+                return isBackwards() ? before - 1 : index.firstSequenceFrom(partitionId, missing);
+            }
             if (isLost(frame, partitionId, missing)) {
                 return after(frame);
             }
@@ -64,13 +72,17 @@ final class PartitionWalk extends EventWalk {
                 "partition %d: the index has no sequence %d".formatted(partitionId, missing));
     }
 
+    private long after(long sequence) {
+        return isBackwards() ? sequence - 1 : sequence + 1;
+    }
+
     private long after(FrameReader lost) {
         return isBackwards() ? lost.firstSequence() - 1 : lost.endSequence();
     }
 
-    /** Whether a frame says that a sequence is lost for good. */
+    /** Whether a frame says that a sequence is lost for good, or gone. */
     static boolean isLost(FrameReader frame, int partitionId, long sequence) {
-        return frame.kind() == FrameKind.LOST
+        return frame.kind().isHole()
                 && frame.partitionId() == partitionId
                 && frame.firstSequence() <= sequence
                 && sequence < frame.endSequence();

@@ -129,7 +129,7 @@ public final class StoreReader implements EventReader {
                         partitions.test(partitionId) && sequence < watermark(partitionId);
         return MappedPages.read(() -> {
             try (FrameCursor cursor = bucket.cursor()) {
-                boolean found = bucket.find(id, hint, wanted, cursor);
+                boolean found = bucket.find(id, hint, wanted, cursor) && !cursor.isExpired();
                 if (found) {
                     visitor.onEvent(cursor);
                 }
@@ -230,15 +230,28 @@ public final class StoreReader implements EventReader {
             throws IOException {
         return watermark > 0
                 && unlessDamageIsFound(
-                                partitionId,
-                                () ->
-                                        lastVersion(
-                                                partitionId,
-                                                streamId,
-                                                /* partitionKey= */ null,
-                                                watermark,
-                                                ReadHint.NONE))
-                        >= 0;
+                        partitionId,
+                        () -> {
+                            long last =
+                                    lastVersion(
+                                            partitionId,
+                                            streamId,
+                                            /* partitionKey= */ null,
+                                            watermark,
+                                            ReadHint.NONE);
+                            BucketReader bucket = buckets.of(partitionId);
+                            try (FrameCursor cursor = bucket.cursor()) {
+                                return last >= 0
+                                        && !bucket.hasExpired(cursor, partitionId, streamId, last);
+                            }
+                        });
+    }
+
+    @Override
+    public long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
+        int partitionId = partitioning.partitionOf(partitionKey);
+        return unlessDamageIsFound(
+                partitionId, () -> buckets.of(partitionId).lifeStart(partitionId, streamId));
     }
 
     /** Last version of a stream under this key, or under any if it is null. */
@@ -265,7 +278,7 @@ public final class StoreReader implements EventReader {
         try (FrameCursor cursor = bucket.cursor()) {
             long version = bucket.moveToLast(cursor, streamId, stream, last, found);
             if (version < 0) {
-                return last; // all of its events are lost
+                return last; // all of its events are lost or gone
             }
             if (partitionKey != null && !cursor.frame().hasPartitionKey(partitionKey)) {
                 return -1;
@@ -274,13 +287,14 @@ public final class StoreReader implements EventReader {
                 return last; // lost versions after it were confirmed long ago
             }
             do {
-                version = bucket.lastVersionUpTo(stream, version - 1, found);
-                version = bucket.moveToLast(cursor, streamId, stream, version, found);
-            } while (version >= 0 && cursor.partitionSequence() >= watermark);
+                long given = bucket.lastVersionUpTo(stream, version - 1, found);
+                version = bucket.moveToLast(cursor, streamId, stream, given, found);
+                if (version < 0) {
+                    return given;
+                }
+            } while (cursor.partitionSequence() >= watermark);
             boolean isOfOtherKey =
-                    version >= 0
-                            && partitionKey != null
-                            && !cursor.frame().hasPartitionKey(partitionKey);
+                    partitionKey != null && !cursor.frame().hasPartitionKey(partitionKey);
             return isOfOtherKey ? -1 : version;
         }
     }

@@ -17,4 +17,9 @@ public record StreamKey(long high, long low) {
         long salt = (partitionId + 1) * GOLDEN_RATIO;
         return new StreamKey(name.mostSignificantBits() ^ salt, name.leastSignificantBits() ^ salt);
     }
+
+    /** Key under which the index has the orders that have ended the lives of a stream. */
+    public static StreamKey ofLives(StreamId streamId, int partitionId) {
+        return of(streamId, ~partitionId - 1); // as in a partition that no store has
+    }
 }

@@ -59,10 +59,23 @@ final class StreamWalk extends EventWalk {
 
     @Override
     long moveTo(long place, long wanted) throws IOException {
-        FrameReader frame = cursor.moveTo(place);
+        FrameReader frame = cursor.moveToUnlessGone(place);
+        if (frame == null || frame.kind() == FrameKind.GONE) {
+            return behindExpired(wanted);
+        }
         long next = isBackwards() ? wanted - 1 : wanted + 1;
         if (frame.kind() == FrameKind.LOST) {
             return next;
+        }
+
+        if (!moveToVersion(frame, wanted)) {
+            throw new IOException(
+                    "%s: the index names offset %d for version %d of stream %s, which is not there"
+                            .formatted(
+                                    cursor.description(), frame.fileOffset(), wanted, stream.id()));
+        }
+        if (cursor.isExpired()) {
+            return behindExpired(wanted);
         }
         if (!frame.hasPartitionKey(stream.partitionKey())) {
             // All events of a stream have one key, but the server's own may follow stray ones.
@@ -70,16 +83,33 @@ final class StreamWalk extends EventWalk {
                     !isBackwards() && OwnStreams.isOwnKey(stream.id(), stream.partitionKey());
             return mayFollow ? next : END;
         }
-        if (!moveToVersion(frame, wanted)) {
-            throw new IOException(
-                    "%s: the index names offset %d for version %d of stream %s, which is not there"
-                            .formatted(
-                                    cursor.description(), frame.fileOffset(), wanted, stream.id()));
-        }
         if (frame.partitionSequence() < stream.watermark()) {
             return wanted;
         }
         return isBackwards() ? next : END;
+    }
+
+    /** Version to go on at. All before an expired one have expired, so bisection finds the next. */
+    private long behindExpired(long version) throws IOException {
+        if (isBackwards()) {
+            return END;
+        }
+        if (damage.apply(stream.partitionId()) != null) {
+            return version + 1; // missing versions must not be passed
+        }
+        FoundEvent found = new FoundEvent();
+        long expired = version;
+        long left = index.lastStreamVersion(key.high(), key.low()) + 1;
+        while (left - expired > 1) {
+            long middle = (expired + left) >>> 1;
+            long there = lastUpTo(middle, found);
+            if (there <= expired || cursor.isExpiredAt(found.location(), stream.id(), there)) {
+                expired = middle;
+            } else {
+                left = there;
+            }
+        }
+        return expired + 1;
     }
 
     /** Searches the whole frame, starting at the event that was found last. */

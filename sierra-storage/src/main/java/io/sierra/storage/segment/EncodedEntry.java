@@ -1,5 +1,6 @@
 package io.sierra.storage.segment;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
@@ -8,6 +9,11 @@ import java.nio.ByteOrder;
  * fields about the frame's place, checksums included, are valid only where it comes from.
  */
 public final class EncodedEntry {
+    /** First sequence of a run that {@link #isCut}. */
+    private static final long CUT = -1;
+
+    private static final SegmentId NOWHERE = new SegmentId(0, 0);
+
     private final ByteBuffer frame;
 
     /**
@@ -37,6 +43,34 @@ public final class EncodedEntry {
         return new EncodedEntry(frame);
     }
 
+    /** A run of expired entries, as short as it can be. */
+    public static EncodedEntry ofGone(LostEntries run) {
+        int length = (int) run.lengthBytes();
+        ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+        new FrameEncoder().encodeGone(bytes, new FrameStamp(NOWHERE, 0, 0, 0), run, length);
+        return new EncodedEntry(bytes.array());
+    }
+
+    /**
+     * The rest of a run from a later index on (X5). Only the log that takes it knows the sequence
+     * and the chain there.
+     */
+    public EncodedEntry from(long logIndex) {
+        return ofGone(run().from(logIndex, CUT, /* newChain= */ 0));
+    }
+
+    /** Whether this is the rest of a run, see {@link #from}. */
+    public boolean isCut() {
+        return firstSequence() == CUT;
+    }
+
+    /** The entries that a run stands for. */
+    public LostEntries run() {
+        FrameReader reader = new FrameReader(NOWHERE, "a run", MemorySegment.NULL);
+        reader.standAt(NOWHERE, MemorySegment.ofArray(frame()), 0);
+        return reader.hole();
+    }
+
     /** Its frame, the gap to the next one included. Not to be changed. */
     public byte[] frame() {
         return frame.array();
@@ -61,6 +95,11 @@ public final class EncodedEntry {
     /** 1-based index in the log. */
     public long logIndex() {
         return frame.getLong(FrameLayout.LOG_INDEX_OFFSET);
+    }
+
+    /** Index of the last entry that it stands for. */
+    public long lastLogIndex() {
+        return kind().isHole() ? frame.getLong(FrameLayout.TRANSACTION_ID_OFFSET) : logIndex();
     }
 
     /** Term of the leader that made it. */

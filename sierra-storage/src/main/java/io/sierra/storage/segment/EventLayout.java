@@ -18,5 +18,10 @@ final class EventLayout {
     /** Flag of an event whose metadata and payload are erased. */
     static final short ERASED = 1;
 
+    /**
+     * Flags of an event that has expired in a frame that stays: it is erased, and nobody sees it.
+     */
+    static final short EXPIRED = ERASED | 2;
+
     private EventLayout() {}
 }

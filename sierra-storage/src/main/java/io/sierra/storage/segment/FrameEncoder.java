@@ -18,6 +18,8 @@ import java.util.List;
  * first appends after a start wait for it.
  */
 public final class FrameEncoder {
+    private static final byte[] ZEROS = new byte[4096];
+
     private static final VarHandle SHORT = fieldOf(short[].class);
     private static final VarHandle INT = fieldOf(int[].class);
     private static final VarHandle LONG = fieldOf(long[].class);
@@ -174,11 +176,26 @@ public final class FrameEncoder {
      */
     public void encodeLost(
             ByteBuffer buffer, FrameStamp stamp, LostEntries entries, int lengthBytes) {
+        encodeHole(FrameKind.LOST, buffer, stamp, entries, lengthBytes);
+    }
+
+    /** Does the same for a run of expired entries. */
+    public void encodeGone(
+            ByteBuffer buffer, FrameStamp stamp, LostEntries entries, int lengthBytes) {
+        encodeHole(FrameKind.GONE, buffer, stamp, entries, lengthBytes);
+    }
+
+    private void encodeHole(
+            FrameKind kind,
+            ByteBuffer buffer,
+            FrameStamp stamp,
+            LostEntries entries,
+            int lengthBytes) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH);
         entries.encodeBody(buffer);
         putZeros(buffer, start + lengthBytes);
-        finish(buffer, start, stamp, entries.entry());
+        finish(buffer, start, stamp, entries.entry(kind));
     }
 
     /** Writes a frame that takes the place of so many bytes, which are its length. */
@@ -215,9 +232,9 @@ public final class FrameEncoder {
         putHeader(buffer, start, stamp);
     }
 
-    private static void putZeros(ByteBuffer buffer, int end) {
+    static void putZeros(ByteBuffer buffer, int end) {
         while (buffer.position() < end) {
-            buffer.put((byte) 0);
+            buffer.put(ZEROS, 0, Math.min(ZEROS.length, end - buffer.position()));
         }
     }
 

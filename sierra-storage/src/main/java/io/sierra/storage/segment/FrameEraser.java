@@ -31,18 +31,36 @@ public final class FrameEraser {
             int lengthBytes,
             ByteBuffer target,
             FrameStamp stamp) {
+        return putWithout(frame, isErased, /* isExpired= */ _ -> false, lengthBytes, target, stamp);
+    }
+
+    /**
+     * Does the same, and marks events as expired.
+     *
+     * @param isExpired tells these, which are erased, too
+     */
+    public int putWithout(
+            FrameReader frame,
+            Predicate<FrameReader> isErased,
+            Predicate<FrameReader> isExpired,
+            int lengthBytes,
+            ByteBuffer target,
+            FrameStamp stamp) {
         int start = target.position();
         int digest = frame.digest();
         frame.copyHeader(target);
         frame.rewindEvents();
         while (frame.nextEvent()) {
             int event = target.position();
-            boolean isToErase = !frame.isErased() && isErased.test(frame);
+            boolean isToExpire = isExpired.test(frame);
+            boolean isToErase = isToExpire || (!frame.isErased() && isErased.test(frame));
             frame.copyEvent(target);
             if (isToErase) {
                 target.putInt(event + EventLayout.PAYLOAD_LENGTH_OFFSET, 0)
                         .putInt(event + EventLayout.METADATA_LENGTH_OFFSET, 0)
-                        .putShort(event + EventLayout.FLAGS_OFFSET, EventLayout.ERASED)
+                        .putShort(
+                                event + EventLayout.FLAGS_OFFSET,
+                                isToExpire ? EventLayout.EXPIRED : EventLayout.ERASED)
                         .position(
                                 event
                                         + EventLayout.FIXED_LENGTH
@@ -51,7 +69,7 @@ public final class FrameEraser {
             }
         }
         int contentEnd = target.position();
-        putZeros(target, start + lengthBytes);
+        FrameEncoder.putZeros(target, start + lengthBytes);
         int length = target.position() - start;
         if (frame.kind() == FrameKind.EVENTS && !frame.hasSalt()) {
             target.putLong(
@@ -65,14 +83,8 @@ public final class FrameEraser {
                 .putInt(start + FrameLayout.SALT_OFFSET, digest)
                 .putInt(start + FrameLayout.LENGTH_OFFSET, length);
         encoder.restamp(target, start, stamp);
-        putZeros(target, start + (int) FrameLayout.align(length));
+        FrameEncoder.putZeros(target, start + (int) FrameLayout.align(length));
         return contentEnd;
-    }
-
-    private static void putZeros(ByteBuffer target, int end) {
-        while (target.position() < end) {
-            target.put((byte) 0);
-        }
     }
 
     /** Puts a copy of the frame that begins a segment, with the time of an erasure. */

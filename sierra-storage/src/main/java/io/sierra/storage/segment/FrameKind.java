@@ -21,7 +21,9 @@ public enum FrameKind {
     /** Promises of replicas, and their last configurations. */
     REPLICAS(8),
     /** The events of one transaction, of which some are erased. */
-    ERASED(9);
+    ERASED(9),
+    /** A run of entries whose events have expired; laid out like {@link #LOST}. */
+    GONE(10);
 
     private final int code;
 
@@ -35,7 +37,12 @@ public enum FrameKind {
 
     /** Whether frames of this kind stand in a partition's log, with index and chain. */
     public boolean isLogEntry() {
-        return hasEvents() || this == TERM_START || this == LOST || this == CONFIGURATION;
+        return hasEvents() || this == TERM_START || isHole() || this == CONFIGURATION;
+    }
+
+    /** Whether frames of this kind stand for entries that are not there. */
+    public boolean isHole() {
+        return this == LOST || this == GONE;
     }
 
     /** Whether frames of this kind hold events. */
@@ -55,6 +62,7 @@ public enum FrameKind {
             case 7 -> CONFIGURATION;
             case 8 -> REPLICAS;
             case 9 -> ERASED;
+            case 10 -> GONE;
             default -> null;
         };
     }

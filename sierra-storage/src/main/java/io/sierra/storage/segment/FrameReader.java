@@ -284,22 +284,38 @@ public final class FrameReader {
         return longAt(frame + FrameLayout.LOG_INDEX_OFFSET);
     }
 
-    /** Index of the last entry that the frame stands for, which may be several lost ones. */
+    /**
+     * Index of the last entry that the frame stands for, which may be several lost or gone ones.
+     */
     public long lastLogIndex() {
-        return kind() == FrameKind.LOST ? transactionIdMostSignificantBits() : logIndex();
+        return kind().isHole() ? transactionIdMostSignificantBits() : logIndex();
     }
 
-    /** Exclusive end of the sequences that the frame stands for: those of its events, or lost. */
+    /** Exclusive end of the sequences that the frame stands for: its events', or a hole's. */
     public long endSequence() {
-        return kind() == FrameKind.LOST
+        return kind().isHole()
                 ? transactionIdLeastSignificantBits()
                 : firstSequence() + eventCount();
     }
 
-    /** Versions that are known to be lost, in a frame of kind {@link FrameKind#LOST}. */
+    /** Versions that a {@linkplain FrameKind#isHole hole} names. */
     public List<LostEntries.Versions> lostVersions() {
         return LostEntries.decodeBody(
                 data, frame + FrameLayout.HEADER_LENGTH, lengthBytes() - FrameLayout.HEADER_LENGTH);
+    }
+
+    /** The entries that a {@linkplain FrameKind#isHole hole} stands for. */
+    public LostEntries hole() {
+        return new LostEntries(
+                partitionId(),
+                logIndex(),
+                lastLogIndex(),
+                term(),
+                firstSequence(),
+                endSequence(),
+                chain(),
+                digest(),
+                lostVersions());
     }
 
     /** Term of the leader that made the entry. */
@@ -364,7 +380,7 @@ public final class FrameReader {
 
     /** The digest that the partition's next entry carries as its chain. */
     public int digest() {
-        if (kind() == FrameKind.LOST) {
+        if (kind().isHole()) {
             return (int) partitionKeyMostSignificantBits();
         }
         if (kind() == FrameKind.ERASED) {
@@ -541,6 +557,11 @@ public final class FrameReader {
     /** Whether its metadata and payload are erased. */
     public boolean isErased() {
         return (shortAt(event + EventLayout.FLAGS_OFFSET) & EventLayout.ERASED) != 0;
+    }
+
+    /** Whether it has expired, and is only there because others of its transaction have not. */
+    public boolean isExpired() {
+        return shortAt(event + EventLayout.FLAGS_OFFSET) == EventLayout.EXPIRED;
     }
 
     /** Puts all of the event as it is stored into {@code target}. */

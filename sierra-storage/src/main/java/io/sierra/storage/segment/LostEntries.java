@@ -17,6 +17,9 @@ import java.util.List;
  * later damage of the same partition. Readers find it through the index, so that no list of holes
  * beside the log can disagree with it.
  *
+ * <p>A {@linkplain FrameKind#GONE run of expired entries} has the same fields. Its versions are
+ * last ones of their streams, which would be given again if nothing named them.
+ *
  * <p>The rest of the body is zero: the frame is as long as the bytes that it replaces.
  *
  * @param logIndex of the first lost entry
@@ -71,6 +74,20 @@ public record LostEntries(
                 lostVersions);
     }
 
+    /** The same entries without those before an index, which follow another log's end. */
+    public LostEntries from(long newLogIndex, long newFirstSequence, int newChain) {
+        return new LostEntries(
+                partitionId,
+                newLogIndex,
+                lastLogIndex,
+                term,
+                newFirstSequence,
+                endSequence,
+                newChain,
+                digest,
+                List.of());
+    }
+
     /** Least length of a frame for these entries. */
     public long lengthBytes() {
         return FrameLayout.HEADER_LENGTH
@@ -93,9 +110,9 @@ public record LostEntries(
         return Math.max(endSequence - firstSequence, lastLogIndex + 1 - logIndex);
     }
 
-    LogEntry entry() {
+    LogEntry entry(FrameKind kind) {
         return new LogEntry(
-                FrameKind.LOST,
+                kind,
                 partitionId,
                 /* eventCount= */ 0,
                 logIndex,

@@ -56,7 +56,7 @@ final class JsonFramePrinter implements FramePrinter {
                 }
                 json.writeEndArray();
             }
-            case LOST -> {
+            case LOST, GONE -> {
                 json.writeNumberField("partition", frame.partitionId());
                 json.writeNumberField("log_index", frame.logIndex());
                 json.writeNumberField("last_log_index", frame.lastLogIndex());

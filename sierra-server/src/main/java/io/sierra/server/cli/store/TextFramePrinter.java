@@ -57,7 +57,7 @@ final class TextFramePrinter implements FramePrinter {
                 out.println();
                 frame.checkpoint().forEach(this::position);
             }
-            case LOST ->
+            case LOST, GONE ->
                     out.printf(
                             ", partition %d, log indexes %d to %d, term %d, sequences %d to %d,"
                                     + " known versions %d, chain %08x, digest %08x%n",
