@@ -5,6 +5,8 @@ import static io.sierra.storage.StoreOnDisk.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.OrderedTime;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.BucketStatus;
@@ -70,6 +72,53 @@ final class StreamHeadsTest {
                 assertAppends(disk.bucket(), stream, 8);
             }
         }
+    }
+
+    @Test
+    void orderedTimes_followTheLastEvent_whereverItsHeadIs() throws IOException {
+        try (StoreOnDisk disk = new StoreOnDisk(TINY_CACHE)) {
+            for (int stream = 0; stream < STREAMS; stream++) {
+                assertTime(disk, stream, OrderedTime.at(1_000 + stream), 0, 1_000 + stream);
+            }
+            for (int round = 0; round < 8; round++) {
+                for (int stream = 0; stream < STREAMS; stream++) {
+                    assertThat(stageAt(disk, stream, OrderedTime.at(999 + stream), 0))
+                            .isEqualTo(new AppendResult.Refused(OrderedTime.TOO_EARLY));
+                    assertTime(disk, stream, OrderedTime.NOW, 5, 1_000 + stream);
+                }
+                disk.confirm();
+            }
+            assertThat(disk.bucket().status().segments()).isGreaterThan(1);
+
+            disk.restart();
+            for (int stream = 0; stream < STREAMS; stream++) {
+                assertTime(disk, stream, OrderedTime.NOW, 1_050, Math.max(1_050, 1_000 + stream));
+            }
+        }
+    }
+
+    private static void assertTime(
+            StoreOnDisk disk, int stream, long time, long nowMillis, long expected) {
+        assertThat(stageAt(disk, stream, time, nowMillis))
+                .isInstanceOfSatisfying(
+                        AppendResult.Appended.class,
+                        appended ->
+                                assertThat(appended.events().getFirst().timestampMillis())
+                                        .isEqualTo(expected));
+    }
+
+    private static AppendResult stageAt(StoreOnDisk disk, int stream, long time, long nowMillis) {
+        byte[] none = {};
+        NewEvent event =
+                new NewEvent(
+                        StreamId.of("stream-" + stream),
+                        none,
+                        null,
+                        ExpectedVersion.any(),
+                        time,
+                        new byte[100],
+                        none);
+        return disk.bucket().stage(key(stream % 2), List.of(event), 1, nowMillis);
     }
 
     @Test

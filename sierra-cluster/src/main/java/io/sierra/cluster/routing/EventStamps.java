@@ -12,7 +12,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * Gives events the ids and times that their clients have left to the server. After that an append
- * may be sent any number of times: the leader recognises it by its ids.
+ * may be sent any number of times: the leader recognises it by its ids. An {@link
+ * io.sierra.protocol.event.OrderedTime} is left to the leader.
  */
 final class EventStamps {
     private final InstantSource clock;

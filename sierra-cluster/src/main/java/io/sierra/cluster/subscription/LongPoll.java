@@ -225,8 +225,10 @@ public final class LongPoll {
             leftOut = 0;
             boolean hasMore;
             try {
-                boolean hasBegun = watched.source.begin(reader);
-                assert hasBegun : "a poll looks for no time";
+                if (!watched.source.begin(reader)) {
+                    looked--; // before the sources behind it, which might fill every reply
+                    return false;
+                }
                 hasMore =
                         selection.isEverything()
                                 ? watched.source.read(reader, this::onEvent)
@@ -248,7 +250,7 @@ public final class LongPoll {
 
         private boolean onEvent(EventView event) {
             Entry watched = Objects.requireNonNull(current);
-            if (!filter.matches(event)) {
+            if (watched.source.isBeforeStart(event) || !filter.matches(event)) {
                 return leaveOut(watched, event, 1);
             }
             if (searchAfterFilter != null && !searchAfterFilter.isIn(event)) {

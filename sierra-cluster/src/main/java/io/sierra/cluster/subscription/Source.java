@@ -81,6 +81,11 @@ abstract sealed class Source permits PartitionSource, StreamSource {
     /** Whether this event of the partition, which is confirmed, is the one to be read next. */
     abstract boolean isNext(EventView event);
 
+    /** See {@link StartSearch#isBeforeStart}; only polls ask. */
+    boolean isBeforeStart(EventView event) {
+        return false;
+    }
+
     /** Moves the position past this event. */
     abstract void advancePast(EventView event);
 

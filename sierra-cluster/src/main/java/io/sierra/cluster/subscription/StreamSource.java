@@ -33,17 +33,27 @@ final class StreamSource extends Source {
     /** Search for the version that it begins at, if a time was given. */
     private final @Nullable TimeSearch search;
 
-    private StreamSource(StreamStart stream, int partitionId, long pinnedWatermark) {
+    /** Search that takes the place of the start, if the caller has one. */
+    private final @Nullable StartSearch ownSearch;
+
+    private StreamSource(
+            StreamStart stream,
+            int partitionId,
+            long pinnedWatermark,
+            @Nullable StartSearch ownSearch) {
         super(partitionId);
         this.streamId = stream.streamId();
         this.partitionKey = stream.partitionKey();
         this.name = StreamName.of(streamId.utf8());
         this.pinnedWatermark = pinnedWatermark;
+        this.ownSearch = ownSearch;
         this.next =
-                switch (stream.start()) {
-                    case Start.Latest _, Start.AtTime _ -> UNKNOWN;
-                    case Start.At(long version) -> version;
-                };
+                ownSearch != null
+                        ? UNKNOWN
+                        : switch (stream.start()) {
+                            case Start.Latest _, Start.AtTime _ -> UNKNOWN;
+                            case Start.At(long version) -> version;
+                        };
         this.search =
                 stream.start() instanceof Start.AtTime(long millis)
                         ? new TimeSearch(millis, EventView::streamVersion)
@@ -52,12 +62,28 @@ final class StreamSource extends Source {
 
     /** Creates the source of a stream; {@link Start.Latest} is its end at this moment. */
     static StreamSource of(StreamStart stream, Partitioning partitioning, EventReader reader) {
+        return of(stream, /* ownSearch= */ null, partitioning, reader);
+    }
+
+    /** The same with a search in place of its start. */
+    static StreamSource of(
+            StreamStart stream,
+            @Nullable StartSearch ownSearch,
+            Partitioning partitioning,
+            EventReader reader) {
         int partitionId = partitioning.partitionOf(stream.partitionKey());
-        return new StreamSource(stream, partitionId, reader.watermark(partitionId));
+        return new StreamSource(stream, partitionId, reader.watermark(partitionId), ownSearch);
     }
 
     @Override
     boolean begin(EventReader reader) throws IOException {
+        if (next == UNKNOWN && ownSearch != null) {
+            long found = ownSearch.goOn(reader, streamId, partitionKey, pinnedWatermark);
+            if (found == StartSearch.UNFINISHED) {
+                return false;
+            }
+            next = found;
+        }
         if (next == UNKNOWN && search != null) {
             if (!search.goOn(
                     (range, visitor) ->
@@ -78,6 +104,11 @@ final class StreamSource extends Source {
         long watermark = reader.watermark(partitionId());
         return reader.scanStream(
                 streamId, partitionKey, next, Long.MAX_VALUE, Long.MAX_VALUE, watermark, visitor);
+    }
+
+    @Override
+    boolean isBeforeStart(EventView event) {
+        return ownSearch != null && ownSearch.isBeforeStart(event);
     }
 
     /** Compares the key, too: a name belongs to the key of its first event. */

@@ -254,7 +254,36 @@ public final class Subscriptions implements AutoCloseable {
             PollSearch search,
             boolean tellsNext,
             PollListener listener) {
-        List<? extends Source> read = sourcesOf(command);
+        return open(command, sourcesOf(command), filter, search, tellsNext, listener);
+    }
+
+    /**
+     * Makes a poll of streams, some of which begin where a search ends.
+     *
+     * @param starts by the index of the stream; the others begin as the command says
+     */
+    public LongPoll open(
+            ReadStreams command,
+            Map<Integer, StartSearch> starts,
+            EventFilter filter,
+            PollListener listener) {
+        List<StreamStart> streams = command.streams();
+        List<StreamSource> read =
+                IntStream.range(0, streams.size())
+                        .mapToObj(i ->
+                                StreamSource.of(
+                                        streams.get(i), starts.get(i), partitioning, reader))
+                        .toList();
+        return open(command, read, filter, PollSearch.NONE, /* tellsNext= */ false, listener);
+    }
+
+    private LongPoll open(
+            Poll command,
+            List<? extends Source> read,
+            EventFilter filter,
+            PollSearch search,
+            boolean tellsNext,
+            PollListener listener) {
         LongPoll poll =
                 new LongPoll(
                         read,

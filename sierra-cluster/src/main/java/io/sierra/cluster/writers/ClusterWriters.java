@@ -28,6 +28,8 @@ import io.sierra.cluster.routing.AppendGate;
 import io.sierra.cluster.routing.AppendRouter;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.OrderedTime;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -216,14 +218,26 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
 
     /** See {@link AppendGate}. */
     private @Nullable Failure refusalOf(AppendRequest request, int partitionId, int leader) {
-        if (!request.checks().isEmpty()) {
-            String refusal = remote.releases().refusalOf(Capability.CHECKS, leader);
+        Capability needed = neededBy(request);
+        if (needed != null) {
+            String refusal = remote.releases().refusalOf(needed, leader);
             if (refusal != null) {
                 return new Failure.InvalidArgument(refusal);
             }
         }
         String feature = Features.neededBy(partitionId, request.partitionKey(), request.events());
         return feature == null ? null : upkeep.refusalOf(feature, partitionId);
+    }
+
+    /** Newest capability that the leader needs for an append; null if any can judge it. */
+    private static @Nullable Capability neededBy(AppendRequest request) {
+        List<NewEvent> events = request.events();
+        for (int i = 0; i < events.size(); i++) {
+            if (OrderedTime.is(events.get(i).timestampMillis())) {
+                return Capability.ENTRY_TIMES;
+            }
+        }
+        return request.checks().isEmpty() ? null : Capability.CHECKS;
     }
 
     // ---- Readable events
@@ -325,12 +339,13 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
     @Override
     public @Nullable Failure offer(AppendRequest request) {
         KnownNodes heard = upkeep.nodes();
-        if (!request.checks().isEmpty() && heard.protocol() < Protocol.WITH_CHECKS) {
+        Capability needed = heard.protocol() < Protocol.OWN.newest() ? neededBy(request) : null;
+        if (needed != null) {
             // Whichever node leads: the answer does not depend on the partition.
             for (ClusterStatus.Member node : heard.members()) {
-                if (node.takesPart() && !node.release().has(Capability.CHECKS)) {
+                if (node.takesPart() && !node.release().has(needed)) {
                     return new Failure.InvalidArgument(
-                            node.release().refusalOf(Capability.CHECKS, node.index()));
+                            node.release().refusalOf(needed, node.index()));
                 }
             }
         }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name UTF-8, 0 to 255 bytes
  * @param id null: the server generates one
- * @param timestampMillis since the Unix epoch, or {@link #NOW}
+ * @param timestampMillis since the Unix epoch, {@link #NOW}, or an {@link OrderedTime}
  * @param payload empty if there is none
  * @param metadata empty if there is none
  */

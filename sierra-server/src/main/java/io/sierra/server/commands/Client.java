@@ -204,7 +204,7 @@ public final class Client implements RequestHandler {
         User limits = access().limits();
         if (limits != null && parsed instanceof Read read) {
             request = read.seenBy(limits, frontEnd.access().hidden());
-        } else if (parsed instanceof Request.Append(var write)) {
+        } else if (parsed instanceof Request.Append(var write, _)) {
             String refusal = access().refusal(write);
             if (refusal != null) {
                 throw new RefusedException(refusal);
@@ -237,7 +237,7 @@ public final class Client implements RequestHandler {
     private BooleanSupplier obstacleTo(Request request) {
         return switch (request) {
             case Request.Now now -> now.mustWait();
-            case Request.Append(var write) ->
+            case Request.Append(var write, _) ->
                     mustWait(write) ? () -> mustWait(write) : Client::never;
             case Read read -> read.isOfOneInstant() ? connection::hasAppends : Client::never;
             case Request.Follow follow ->
@@ -287,8 +287,8 @@ public final class Client implements RequestHandler {
         try {
             switch (request) {
                 case Request.Now now -> now.answer().run();
-                case Request.Append(var write) ->
-                        append(new PendingAppend(write, connection, command));
+                case Request.Append(var write, var reply) ->
+                        append(new PendingAppend(write, reply, connection, command));
                 case Read read -> read(command, read, stored);
                 case Request.Follow follow -> follow.begin().run();
             }

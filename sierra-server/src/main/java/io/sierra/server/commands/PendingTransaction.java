@@ -7,6 +7,7 @@ import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.connection.PendingAppend;
 import io.sierra.server.connection.ReplyQueue;
+import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
 import java.util.List;
 
@@ -31,6 +32,15 @@ final class PendingTransaction extends PendingAppend {
 
     @Override
     public String errorText(Failure failure) {
+        for (QueuedCommand queued : commands) {
+            String own =
+                    queued.request() instanceof Request.Append(_, var reply)
+                            ? reply.errorText(failure)
+                            : null;
+            if (own != null) {
+                return ErrorReplies.ofTransaction(failure, own);
+            }
+        }
         return ErrorReplies.ofTransaction(failure, super.errorText(failure));
     }
 

@@ -42,13 +42,13 @@ final class TransactionReply {
             connection.onQueuedCommand(queued.words(), stored != null);
             CommandEntry command = queued.command();
             switch (queued.request()) {
-                case Request.Append(var write) when write.events().isEmpty() -> {
+                case Request.Append(var write, _) when write.events().isEmpty() -> {
                     connection.reply(version).simple("OK");
                     connection.onAnswered(command);
                 }
-                case Request.Append(var write) -> {
+                case Request.Append(var write, var reply) -> {
                     StoredEvents events = Objects.requireNonNull(stored);
-                    EventReplies.answer(
+                    reply.write(
                             write,
                             events.next(write),
                             EventReplies.NO_LEADER,

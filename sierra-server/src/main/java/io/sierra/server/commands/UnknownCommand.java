@@ -14,21 +14,37 @@ final class UnknownCommand {
 
     private static final String NO_VALUES = "there are only streams; EAPPEND appends an event";
     private static final String NO_DELETION = "events stay for ever";
+    private static final String NO_FLUSH =
+            NO_DELETION + "; a test takes new stream ids, or a server of its own";
+    private static final String ENTRIES_STAY =
+            "ERR entries stay: XACK is enough for a worker, EERASE erases contents for good";
+    private static final String NO_SCRIPTS = "ERR there are no scripts";
+
+    /** Errors for commands that programs written for Redis's streams may send. */
+    private static final Map<String, String> REFUSALS =
+            Map.of(
+                    "XDEL", ENTRIES_STAY,
+                    "XDELEX", ENTRIES_STAY,
+                    "XACKDEL", ENTRIES_STAY,
+                    "XSETID", "ERR versions count by themselves",
+                    "XCFGSET", "ERR IDMP has no window here",
+                    "EVAL", NO_SCRIPTS,
+                    "EVALSHA", NO_SCRIPTS,
+                    "EVAL_RO", NO_SCRIPTS,
+                    "EVALSHA_RO", NO_SCRIPTS,
+                    "SCRIPT", NO_SCRIPTS);
 
     /** Hints in place of Redis's commands that write or follow data. */
     private static final Map<String, String> INSTEAD =
             Map.ofEntries(
-                    Map.entry("XADD", "EAPPEND appends an event"),
-                    Map.entry("XREAD", "EREAD reads and waits"),
                     Map.entry("XREADGROUP", "ESUB subscribes"),
                     Map.entry("XGROUP", "ESUB subscribes"),
                     Map.entry("XACK", "EACK acknowledges events of ESUB"),
-                    Map.entry("XDEL", NO_DELETION),
                     Map.entry("XTRIM", NO_DELETION),
                     Map.entry("DEL", NO_DELETION),
                     Map.entry("UNLINK", NO_DELETION),
-                    Map.entry("FLUSHDB", NO_DELETION),
-                    Map.entry("FLUSHALL", NO_DELETION),
+                    Map.entry("FLUSHDB", NO_FLUSH),
+                    Map.entry("FLUSHALL", NO_FLUSH),
                     Map.entry("SET", NO_VALUES),
                     Map.entry("HSET", NO_VALUES),
                     Map.entry("LPUSH", NO_VALUES),
@@ -45,6 +61,10 @@ final class UnknownCommand {
      */
     static String text(Arguments request, List<String> known) {
         String name = request.upperCaseName();
+        String refusal = REFUSALS.get(name);
+        if (refusal != null) {
+            return refusal;
+        }
         String instead = INSTEAD.getOrDefault(name, slipIn(name, known));
         if (instead != null) {
             return "ERR unknown command '" + name + "': " + instead;

@@ -228,8 +228,7 @@ public final class ClientAccess {
                             event.name(),
                             event.payload(),
                             event.metadata(),
-                            /* isCopy= */ event.id() != null
-                                    && event.timestampMillis() != NewEvent.NOW);
+                            /* isCopy= */ event.id() != null && event.timestampMillis() >= 0);
             if (problem != null) {
                 return "INVALIDARG " + problem;
             }

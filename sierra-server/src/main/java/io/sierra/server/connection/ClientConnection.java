@@ -344,7 +344,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     void onAppendDone(PendingAppend append) {
         inFlight.remove(append.lengthBytes());
         boolean failed = false;
-        if (append.result() instanceof Refused(var failure)) {
+        if (append.result() instanceof Refused(var failure) && !append.isNil(failure)) {
             failed = true;
             frontEnd.metrics().onError(append.errorText(failure));
         }

@@ -7,7 +7,6 @@ import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.storage.agent.AppendRequest;
 import java.util.Objects;
@@ -19,6 +18,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     private static final int EVENT_BYTES = 400;
 
     private final Command.Write command;
+    private final AppendReply reply;
     private final ClientConnection connection;
     private final KnownCommand knownCommand;
     private final RespVersion version;
@@ -35,8 +35,18 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     /** The append of the connection's current command. */
     public PendingAppend(
             Command.Write command, ClientConnection connection, KnownCommand knownCommand) {
+        this(command, AppendReply.OF_EVENTS, connection, knownCommand);
+    }
+
+    /** The same with a reply of the command's own. */
+    public PendingAppend(
+            Command.Write command,
+            AppendReply reply,
+            ClientConnection connection,
+            KnownCommand knownCommand) {
         super(command.partitionKey(), command.events(), command.checks(), connection.completions());
         this.command = command;
+        this.reply = reply;
         this.connection = connection;
         this.knownCommand = knownCommand;
         this.version = connection.session().version();
@@ -110,20 +120,27 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     @Override
     public void writeTo(ReplyQueue out) {
         switch (result()) {
+            case Refused(var failure) when isNil(failure) -> out.writer(version).nullValue();
             case Refused(var failure) -> out.writer(version).error(errorText(failure));
             case Appended appended -> writeAppended(appended, out);
         }
     }
 
+    /** Whether a failure is no error to the client. */
+    final boolean isNil(Failure failure) {
+        return reply.isNil(failure);
+    }
+
     /** The error that the client gets for a failure. */
     public String errorText(Failure failure) {
-        return connection.access().textOf(failure, command.partitionKey());
+        String own = reply.errorText(failure);
+        return own != null ? own : connection.access().textOf(failure, command.partitionKey());
     }
 
     /** Writes the answer of an append that succeeded. */
     protected void writeAppended(Appended appended, ReplyQueue out) {
         int leader = connection.leaderElsewhere(appended.partitionId());
-        EventReplies.answer(command, appended, leader, out.writer(version));
+        reply.write(command, appended, leader, out.writer(version));
     }
 
     @Override

@@ -35,7 +35,12 @@ public sealed interface Request permits Request.Now, Request.Append, Request.Fol
     }
 
     /** Appends events, all or nothing. A part of a transaction may be a mere condition. */
-    record Append(Command.Write write) implements Request {
+    record Append(Command.Write write, AppendReply reply) implements Request {
+        /** An append that is answered as EAPPEND and EMAPPEND are. */
+        public Append(Command.Write write) {
+            this(write, AppendReply.OF_EVENTS);
+        }
+
         @Override
         public List<StreamId> streams() {
             return Stream.concat(

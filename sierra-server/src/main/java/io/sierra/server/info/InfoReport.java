@@ -17,6 +17,7 @@ public final class InfoReport {
     private final List<Section> sections = new ArrayList<>();
     private final StreamCount streams;
     private final RecentTraffic recent;
+    private final UntrimmedStreams untrimmed = new UntrimmedStreams();
 
     /** A report about a server with these facts and counts over this node. */
     public InfoReport(ServerFacts facts, ServerMetrics metrics, Node node) {
@@ -31,6 +32,7 @@ public final class InfoReport {
         add("Memory", true, runtime::memory);
         add("Persistence", true, store::persistence);
         add("Stats", true, traffic::stats);
+        add("Stats", true, untrimmed::stats);
         add("Replication", true, store::replication);
         add("CPU", true, runtime::cpu);
         add("Commandstats", false, traffic::commandStats);
@@ -106,6 +108,11 @@ public final class InfoReport {
         streams.refresh(() -> {});
     }
 
+    /** Counts the streams that clients want trimmed in vain. */
+    public UntrimmedStreams untrimmed() {
+        return untrimmed;
+    }
+
     /** Updates the last hour. Called by one thread every {@value RecentTraffic#SECONDS} seconds. */
     public void onTick() {
         recent.onTick();
@@ -115,7 +122,7 @@ public final class InfoReport {
         sections.add(new Section(title, byDefault, body));
     }
 
-    /** A section. Some titles have a second one, which is not shown by default. */
+    /** A section. Some titles have a second one, which may not be shown by default. */
     private record Section(String title, boolean byDefault, Consumer<InfoWriter> body) {
         boolean isAmong(List<String> names) {
             return names.contains(title.toLowerCase(Locale.ROOT))

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** The table of commands, and the reply to {@code COMMAND}. */
 class CommandsTest {
-    private static final Set<String> WRITES = Set.of("eappend", "emappend", "eerase");
+    private static final Set<String> WRITES = Set.of("eappend", "emappend", "xadd", "eerase");
 
     private static final String UNKNOWN = "-ERR unknown command";
 

@@ -225,8 +225,7 @@ class KeyViewTest extends ServedTest<RealServer> {
         "XINFO STREAM s FULL COUNT, 'INVALIDARG unexpected end of input: expected number after"
                 + " COUNT'",
         "XINFO STREAM s FULL 5, 'INVALIDARG unexpected string: expected end of input'",
-        "XADD s * a b, 'ERR unknown command ''XADD'': EAPPEND appends an event'",
-        "xdel s 1-0, 'ERR unknown command ''XDEL'': events stay for ever'",
+        "del s, 'ERR unknown command ''DEL'': events stay for ever'",
         "SET a b, 'ERR unknown command ''SET'': there are only streams; EAPPEND appends an event'"
     })
     void whatIsWrong_isSaid(String command, String problem) throws IOException {

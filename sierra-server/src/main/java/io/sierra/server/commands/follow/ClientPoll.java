@@ -5,6 +5,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.LongPoll;
 import io.sierra.cluster.subscription.PollSearch;
+import io.sierra.cluster.subscription.StartSearch;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.protocol.command.Command.ReadStreams;
@@ -17,23 +18,29 @@ import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.PrimitiveIterator;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read of a client that waits for events, by EREAD or EPREAD. There is at most one: as in
- * Redis, nothing further of the client is carried out before it is answered.
+ * The read of a client that waits for events, by EREAD, EPREAD or XREAD. There is at most one: as
+ * in Redis, nothing further of the client is carried out before it is answered.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientPoll {
+    /** Wait of a poll that needs no timer: it does not wait at all, or without end. */
+    private static final long NO_DEADLINE = Poll.NO_WAIT;
+
+    private static final EventFilter NOT_ERASED = event -> !event.isErased();
+
     private final Client client;
     private final int maxBlockMillis;
     private @Nullable PendingPoll pending;
     private @Nullable LongPoll poll;
 
-    /** Ends the wait; null if the poll does not wait. */
+    /** Ends the wait; null if there is no timer. */
     private @Nullable ScheduledFuture<?> deadline;
 
     /** Begins without a poll. */
@@ -60,28 +67,65 @@ public final class ClientPoll {
                 () -> client.poll().begin(command, filter, text));
     }
 
+    /**
+     * The request of a poll for entries as Redis has them: erased events are left out, and it waits
+     * as long as it is told to.
+     *
+     * @param starts searches in place of the starts of the command, by the index of the stream
+     */
+    public static Request.Follow ofEntries(
+            ReadStreams command, Map<Integer, StartSearch> starts, Client client) {
+        return new Request.Follow(
+                command.streams().stream().map(StreamStart::streamId).toList(),
+                () -> client.node().subscriptions().latestOf(command),
+                () -> client.poll().beginEntries(command, starts));
+    }
+
     private void begin(Poll command, EventFilter filter, String text) {
+        Poll seen = allowed(command);
+        boolean tellsNext = filter != EventFilter.ALL || !text.isEmpty();
+        boolean mayMeetHidden =
+                client.access().limits() != null && command instanceof ReadPartitions;
+        PollSearch search = new PollSearch(text, /* isAfterFilter= */ mayMeetHidden);
+        PendingPoll reply = newReply(command, tellsNext, /* showsEntries= */ false);
+        LongPoll opened =
+                client.node()
+                        .subscriptions()
+                        .open(seen, client.access().seen(filter), search, tellsNext, reply);
+        long millis = command.blockMillis();
+        start(opened, reply, millis == 0 ? maxBlockMillis : Math.min(millis, maxBlockMillis));
+    }
+
+    private void beginEntries(ReadStreams command, Map<Integer, StartSearch> starts) {
+        ReadStreams seen = (ReadStreams) allowed(command);
+        PendingPoll reply = newReply(command, /* tellsNext= */ false, /* showsEntries= */ true);
+        EventFilter filter = client.access().seen(NOT_ERASED);
+        LongPoll opened = client.node().subscriptions().open(seen, starts, filter, reply);
+        start(opened, reply, command.blockMillis() == 0 ? NO_DEADLINE : command.blockMillis());
+    }
+
+    /** The poll to carry out for this client, unless it is refused. */
+    private Poll allowed(Poll command) {
         Poll seen = client.access().seen(command);
         Failure problem = problemWith(seen);
         if (problem != null) {
             throw new RefusedException(problem);
         }
-        boolean tellsNext = filter != EventFilter.ALL || !text.isEmpty();
-        boolean mayMeetHidden =
-                client.access().limits() != null && command instanceof ReadPartitions;
-        PollSearch search = new PollSearch(text, /* isAfterFilter= */ mayMeetHidden);
-        PendingPoll reply =
-                new PendingPoll(
-                        client.connection(),
-                        client.frontEnd(),
-                        Objects.requireNonNull(client.current()),
-                        command,
-                        tellsNext,
-                        this::onDone);
-        LongPoll opened =
-                client.node()
-                        .subscriptions()
-                        .open(seen, client.access().seen(filter), search, tellsNext, reply);
+        return seen;
+    }
+
+    private PendingPoll newReply(Poll command, boolean tellsNext, boolean showsEntries) {
+        return new PendingPoll(
+                client.connection(),
+                client.frontEnd(),
+                Objects.requireNonNull(client.current()),
+                command,
+                tellsNext,
+                showsEntries,
+                this::onDone);
+    }
+
+    private void start(LongPoll opened, PendingPoll reply, long waitMillis) {
         pending = reply;
         poll = opened;
         client.connection().add(reply);
@@ -89,8 +133,11 @@ public final class ClientPoll {
         opened.start();
         if (client.connection().inputEnded()) {
             opened.endWait();
-        } else if (command.blockMillis() != Poll.NO_WAIT) {
-            deadline = schedule(opened, command.blockMillis());
+        } else if (waitMillis != NO_DEADLINE) {
+            deadline =
+                    client.connection()
+                            .eventLoop()
+                            .schedule(opened::endWait, waitMillis, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -142,13 +189,6 @@ public final class ClientPoll {
             reply.fail(ErrorReplies.of(reason));
             reply.onEventLoop();
         }
-    }
-
-    private ScheduledFuture<?> schedule(LongPoll opened, long blockMillis) {
-        long millis = blockMillis == 0 ? maxBlockMillis : Math.min(blockMillis, maxBlockMillis);
-        return client.connection()
-                .eventLoop()
-                .schedule(opened::endWait, millis, TimeUnit.MILLISECONDS);
     }
 
     private @Nullable Failure problemWith(Poll command) {

@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An unanswered EREAD or EPREAD; its time includes the wait. The methods of {@link PollListener}
- * are called by a thread of the subscriptions. While the poll waits it holds no buffer.
+ * An unanswered EREAD, EPREAD or XREAD; its time includes the wait. The methods of {@link
+ * PollListener} are called by a thread of the subscriptions. While the poll waits it holds no
+ * buffer.
  */
 final class PendingPoll extends EncodedReply implements PollListener {
     private static final Logger LOG = LoggerFactory.getLogger(PendingPoll.class);
@@ -28,6 +29,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
     private final FrontEnd frontEnd;
     private final Runnable onAnswered;
     private final boolean tellsNext;
+    private final boolean showsEntries;
 
     /** The events so far; used by the subscriptions alone. */
     private @Nullable PollPage page;
@@ -36,6 +38,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
      * A poll without events.
      *
      * @param tellsNext whether the reply tells for each name where to go on
+     * @param showsEntries whether events have the form of Redis's entries
      * @param onAnswered called on the event loop when the result is in
      */
     PendingPoll(
@@ -44,12 +47,14 @@ final class PendingPoll extends EncodedReply implements PollListener {
             KnownCommand knownCommand,
             Poll command,
             boolean tellsNext,
+            boolean showsEntries,
             Runnable onAnswered) {
         super(connection, knownCommand, /* isTimed= */ command.blockMillis() == Poll.NO_WAIT);
         this.frontEnd = frontEnd;
         this.onAnswered = onAnswered;
         this.command = command;
         this.tellsNext = tellsNext;
+        this.showsEntries = showsEntries;
     }
 
     /** Lets pushes overtake it, for it may wait for long. */
@@ -72,6 +77,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
                     new PollPage(
                             command,
                             tellsNext,
+                            showsEntries,
                             version(),
                             frontEnd.options().pageBytes(),
                             memory.longReplyBytes(),

@@ -6,6 +6,7 @@ import io.sierra.protocol.command.Command.PartitionSelector;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.protocol.command.Command.ReadStreams;
+import io.sierra.server.commands.events.EntryPageWriter;
 import io.sierra.server.commands.events.PageWriter;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.Frames;
@@ -18,8 +19,9 @@ import java.util.List;
 import java.util.function.IntToLongFunction;
 
 /**
- * The reply to an EREAD or EPREAD: a name and an array of events for each stream or partition that
- * has any. It is a map in RESP3 and an array of pairs in RESP2, as Redis's reply to XREAD.
+ * The reply to an EREAD, EPREAD or XREAD: a name and an array of events for each stream or
+ * partition that has any. It is a map in RESP3 and an array of pairs in RESP2, as Redis's reply to
+ * XREAD.
  */
 final class PollPage {
     private static final int FIRST_CAPACITY = 512;
@@ -41,12 +43,14 @@ final class PollPage {
      *
      * @param tellsNext whether the reply has all names of the command, and tells for each where to
      *     go on
+     * @param showsEntries whether events have the form of Redis's entries
      * @param maxBytes limit of a page with more than one event
      * @param longFromBytes length from which metadata and payloads are read while they are sent
      */
     PollPage(
             Poll command,
             boolean tellsNext,
+            boolean showsEntries,
             RespVersion version,
             int maxBytes,
             int longFromBytes,
@@ -57,7 +61,10 @@ final class PollPage {
         this.allocator = allocator;
         this.longFromBytes = longFromBytes;
         this.events = new Frames(allocator.buffer(FIRST_CAPACITY));
-        this.writer = new PageWriter(events, version, maxBytes, longFromBytes);
+        this.writer =
+                showsEntries
+                        ? new EntryPageWriter(events, version, maxBytes, longFromBytes)
+                        : new PageWriter(events, version, maxBytes, longFromBytes);
     }
 
     /** Adds an event of a stream or partition of the command; false if there is no room for it. */

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -87,45 +88,70 @@ public final class EntryPosition {
         if (id.equals(EntryId.MIN)) {
             return 0;
         }
-        return has(id) ? id.version() : orEnd(between(id));
+        return has(id) ? id.version() : after(id);
     }
 
     /** As {@link #after}, but {@link #AHEAD} if entries to come may still be before the id. */
     public long findAfter(EntryId id) throws IOException {
-        if (id.equals(EntryId.MIN)) {
-            return 0;
-        }
-        return has(id) ? id.version() + 1 : between(id);
+        long known = behindEntry(id);
+        return known != AHEAD ? known : firstGreater(id, /* firstVersion= */ 0);
     }
 
     /** First version from {@code firstVersion} on whose id is greater, or {@link #AHEAD}. */
     public long firstGreater(EntryId id, long firstVersion) throws IOException {
-        long[] found = {AHEAD};
-        EventVisitor search =
-                event -> {
-                    if (EntryId.of(event).compareTo(id) > 0) {
-                        found[0] = event.streamVersion();
-                    }
-                    return found[0] == AHEAD;
-                };
-        EventSelection notEarlier = new EventSelection(id.millis(), Long.MAX_VALUE);
-        long next = firstVersion;
-        // Times may descend, so there is no bisection.
-        for (int parts = 0; found[0] == AHEAD && next != ScanRange.NO_MORE; parts++) {
+        Search search = new Search(id, firstVersion);
+        for (int parts = 1; !goOn(search); parts++) {
             if (isInRead) {
                 ReadContext.requirePatience(parts);
             }
-            ScanRange rest =
-                    new ScanRange(next, Long.MAX_VALUE, /* isBackwards= */ false, notEarlier);
-            next = reader.scanStream(streamId, key, rest, Long.MAX_VALUE, watermark, search);
         }
-        return found[0];
+        return search.found();
     }
 
-    /** Place of an id that no entry has. */
-    private long between(EntryId id) throws IOException {
+    /** As {@link #findAfter}, but {@link #AHEAD} also if the id needs a {@link Search}. */
+    long behindEntry(EntryId id) throws IOException {
+        if (id.equals(EntryId.MIN)) {
+            return 0;
+        }
+        if (has(id)) {
+            return id.version() + 1;
+        }
         boolean isOneMore = id.version() > 0 && has(new EntryId(id.millis(), id.version() - 1));
-        return isOneMore ? id.version() : firstGreater(id, /* firstVersion= */ 0);
+        return isOneMore ? id.version() : AHEAD;
+    }
+
+    /** Does a short part of a search; returns whether it has ended. */
+    boolean goOn(Search search) throws IOException {
+        EventSelection notEarlier = new EventSelection(search.id.millis(), Long.MAX_VALUE);
+        ScanRange rest =
+                new ScanRange(search.next, Long.MAX_VALUE, /* isBackwards= */ false, notEarlier);
+        search.next = reader.scanStream(streamId, key, rest, Long.MAX_VALUE, watermark, search);
+        return search.found != AHEAD || search.next == ScanRange.NO_MORE;
+    }
+
+    /** Search for the first entry with a greater id. Times may descend, so it cannot bisect. */
+    static final class Search implements EventVisitor {
+        private final EntryId id;
+        private long next;
+        private long found = AHEAD;
+
+        Search(EntryId id, long firstVersion) {
+            this.id = id;
+            this.next = firstVersion;
+        }
+
+        @Override
+        public boolean onEvent(EventView event) {
+            if (EntryId.of(event).compareTo(id) > 0) {
+                found = event.streamVersion();
+            }
+            return found == AHEAD;
+        }
+
+        /** Version of that entry, or {@link #AHEAD}. */
+        long found() {
+            return found;
+        }
     }
 
     private long orEnd(long version) throws IOException {

@@ -3,14 +3,16 @@ package io.sierra.server.commands.keys;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.events.EntryPageWriter;
 import io.sierra.server.commands.events.PageWriter;
 import io.sierra.server.commands.events.StreamLists;
 import io.sierra.server.connection.ReadContext;
-import io.sierra.server.resp.EntryReplies;
+import io.sierra.server.resp.EntryFields;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
@@ -99,19 +101,18 @@ record KeyStream(StreamId id, PartitionKey key, long watermark, long lastVersion
         Frames entries = context.newFrames();
         try {
             PageWriter page =
-                    new PageWriter(
-                            entries, out.version(), context.pageBytes(), context.longFromBytes()) {
-                        @Override
-                        protected void write(EventView event, RespWriter writer) {
-                            EntryReplies.entry(event, writer);
-                        }
-                    };
+                    new EntryPageWriter(
+                            entries, out.version(), context.pageBytes(), context.longFromBytes());
+            // Other events that are erased stay visible here, with their mark.
+            EventVisitor visitor =
+                    event ->
+                            (event.isErased() && EntryFields.isEntry(event)) || page.onEvent(event);
             ScanRange rest = range;
             boolean hasMore = true;
             for (int parts = 0; hasMore; parts++) {
                 ReadContext.requirePatience(parts);
                 long missing = count - page.count();
-                long next = context.reader().scanStream(id, key, rest, missing, watermark, page);
+                long next = context.reader().scanStream(id, key, rest, missing, watermark, visitor);
                 hasMore = next != ScanRange.NO_MORE && !page.isCut() && page.count() < count;
                 rest = hasMore ? rest.from(next) : rest;
             }

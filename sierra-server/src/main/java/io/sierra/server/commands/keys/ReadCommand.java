@@ -1,0 +1,98 @@
+package io.sierra.server.commands.keys;
+
+import io.sierra.cluster.subscription.StartSearch;
+import io.sierra.protocol.command.Command.Poll;
+import io.sierra.protocol.command.Command.ReadStreams;
+import io.sierra.protocol.command.Command.Start;
+import io.sierra.protocol.command.Command.StreamStart;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.follow.ClientPoll;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code XREAD [COUNT <n>] [BLOCK <ms>] STREAMS <stream_id> … <id|$|+> …}: reads the entries behind
+ * ids, and waits for the first if there is none.
+ */
+public final class ReadCommand extends KeyCommand {
+    @Override
+    public Request parse(Words words, Client client) {
+        words.requireCount();
+        long count = 0;
+        long blockMillis = Poll.NO_WAIT;
+        while (words.remaining() < 2 || !words.takeKeyword("STREAMS")) {
+            if (words.remaining() > 1 && words.takeKeyword("COUNT")) {
+                count = RedisNumbers.take(words);
+            } else if (words.remaining() > 1 && words.takeKeyword("BLOCK")) {
+                blockMillis = takeTimeout(words);
+            } else {
+                throw new RefusedException(
+                        words.isKeyword("GROUP")
+                                ? "ERR The GROUP option is only supported by XREADGROUP. You called"
+                                        + " XREAD instead."
+                                : "ERR syntax error");
+            }
+        }
+        List<StreamStart> streams = new ArrayList<>();
+        Map<Integer, StartSearch> searches = new HashMap<>();
+        for (StreamId streamId : takeStreamIds(words)) {
+            Start start =
+                    words.isKeyword("$") || words.isKeyword("+")
+                            ? new Start.Latest()
+                            : new Start.At(0);
+            StartSearch search = takeSearch(words);
+            if (search != null) {
+                searches.put(streams.size(), search);
+            }
+            streams.add(new StreamStart(streamId, words.keyOf(streamId, /* named= */ null), start));
+        }
+        ReadStreams poll =
+                new ReadStreams(streams, count > 0 ? count : Long.MAX_VALUE, blockMillis);
+        return ClientPoll.ofEntries(poll, searches, client);
+    }
+
+    private static long takeTimeout(Words words) {
+        long millis = RedisNumbers.take(words, "timeout");
+        if (millis < 0) {
+            throw new RefusedException("ERR timeout is negative");
+        }
+        return millis;
+    }
+
+    private static List<StreamId> takeStreamIds(Words words) {
+        if (words.remaining() % 2 != 0) {
+            throw new RefusedException(
+                    "ERR Unbalanced 'xread' list of streams: for each stream key an ID, '+', or '$'"
+                            + " must be specified.");
+        }
+        List<StreamId> streamIds = new ArrayList<>();
+        while (streamIds.size() < words.remaining()) {
+            streamIds.add(words.takeStreamId("stream id"));
+        }
+        return streamIds;
+    }
+
+    /** Takes an id; null if its place needs no search. */
+    private static @Nullable StartSearch takeSearch(Words words) {
+        if (words.takeKeyword("$")) {
+            return null;
+        }
+        if (words.takeKeyword("+")) {
+            return new ReadStarts.AtLast();
+        }
+        if (words.isKeyword(">")) {
+            throw new RefusedException(
+                    "ERR The > ID can be specified only when calling XREADGROUP using the GROUP"
+                            + " <group> <consumer> option.");
+        }
+        EntryId id = EntryId.take(words);
+        return id.equals(EntryId.MIN) ? null : new ReadStarts.After(id);
+    }
+}

@@ -1,0 +1,36 @@
+package io.sierra.server.commands.keys;
+
+import io.sierra.server.commands.Words;
+import io.sierra.server.connection.RefusedException;
+import java.nio.charset.StandardCharsets;
+
+/** Signed numbers in Redis's commands, which are refused in its words. */
+final class RedisNumbers {
+    private static final int MAX_LENGTH_BYTES = 20;
+
+    private RedisNumbers() {}
+
+    /** Takes a mandatory number. */
+    static long take(Words words) {
+        return take(words, "value");
+    }
+
+    /** The same, called {@code name} in the error. */
+    static long take(Words words, String name) {
+        byte[] word = words.peekWord();
+        if (word == null || word.length > MAX_LENGTH_BYTES) {
+            throw noInteger(name);
+        }
+        try {
+            long number = Long.parseLong(new String(word, StandardCharsets.US_ASCII));
+            words.skip();
+            return number;
+        } catch (NumberFormatException _) {
+            throw noInteger(name);
+        }
+    }
+
+    private static RefusedException noInteger(String name) {
+        return new RefusedException("ERR " + name + " is not an integer or out of range");
+    }
+}
