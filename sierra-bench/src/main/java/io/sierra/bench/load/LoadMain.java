@@ -16,7 +16,8 @@ import picocli.CommandLine.Command;
             SizeFillCommand.class,
             SizeCommand.class,
             ClientCommand.class,
-            ProjectCommand.class
+            ProjectCommand.class,
+            WorkersCommand.class
         })
 final class LoadMain {
     private LoadMain() {}

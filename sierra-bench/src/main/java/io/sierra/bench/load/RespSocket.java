@@ -10,6 +10,8 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A connection that sends commands and skips the frames of the replies without keeping them, to
@@ -104,6 +106,35 @@ final class RespSocket implements AutoCloseable {
             }
         }
         return kind;
+    }
+
+    /** Reads the reply in RESP2 to a read of one stream, and returns the ids of its entries. */
+    List<String> nextEntryIds() throws IOException {
+        List<String> ids = new ArrayList<>();
+        if (takeHeader() <= 0) {
+            return ids;
+        }
+        takeHeader(); // the pair of name and entries
+        next();
+        for (long left = takeHeader(); left > 0; left--) {
+            takeHeader(); // the pair of id and fields
+            take();
+            takeLine(/* keep= */ false);
+            takeLine(/* keep= */ true);
+            ids.add(firstLine.toString());
+            next();
+        }
+        return ids;
+    }
+
+    /** Reads the length of an array; an error reply ends the program. */
+    private long takeHeader() throws IOException {
+        boolean isArray = take() == '*';
+        long length = takeLine(!isArray);
+        if (!isArray) {
+            throw new IOException("the server answered " + firstLine);
+        }
+        return length;
     }
 
     /** Decimal number at the beginning of the last bulk string. */
