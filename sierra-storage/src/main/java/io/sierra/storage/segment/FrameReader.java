@@ -300,8 +300,10 @@ public final class FrameReader {
 
     /** Versions that a {@linkplain FrameKind#isHole hole} names. */
     public List<LostEntries.Versions> lostVersions() {
+        // A packed file leaves out a body of zeros.
+        long stored = Math.min(lengthBytes(), data.byteSize() - frame);
         return LostEntries.decodeBody(
-                data, frame + FrameLayout.HEADER_LENGTH, lengthBytes() - FrameLayout.HEADER_LENGTH);
+                data, frame + FrameLayout.HEADER_LENGTH, stored - FrameLayout.HEADER_LENGTH);
     }
 
     /** The entries that a {@linkplain FrameKind#isHole hole} stands for. */
