@@ -29,6 +29,7 @@ class ReadEntriesTest extends ServedTest<RealServer> {
             XREAD STREAMS s - | ERR Invalid stream ID specified as stream command argument
             XREAD STREAMS s 1-x | ERR Invalid stream ID specified as stream command argument
             XREAD STREAMS s > | ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.
+            XREAD NOACK STREAMS s 0 | ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.
             XREAD GROUP g c STREAMS s 0 | ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.
             """;
 

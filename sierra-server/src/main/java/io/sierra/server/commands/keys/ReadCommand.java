@@ -33,11 +33,7 @@ public final class ReadCommand extends KeyCommand {
             } else if (words.remaining() > 1 && words.takeKeyword("BLOCK")) {
                 blockMillis = takeTimeout(words);
             } else {
-                throw new RefusedException(
-                        words.isKeyword("GROUP")
-                                ? "ERR The GROUP option is only supported by XREADGROUP. You called"
-                                        + " XREAD instead."
-                                : "ERR syntax error");
+                throw unknownOption(words);
             }
         }
         List<StreamStart> streams = new ArrayList<>();
@@ -56,6 +52,17 @@ public final class ReadCommand extends KeyCommand {
         ReadStreams poll =
                 new ReadStreams(streams, count > 0 ? count : Long.MAX_VALUE, blockMillis);
         return ClientPoll.ofEntries(poll, searches, client);
+    }
+
+    private static RefusedException unknownOption(Words words) {
+        for (String option : List.of("GROUP", "NOACK")) {
+            if (words.isKeyword(option)) {
+                return new RefusedException(
+                        "ERR The %s option is only supported by XREADGROUP. You called XREAD instead."
+                                .formatted(option));
+            }
+        }
+        return new RefusedException("ERR syntax error");
     }
 
     private static long takeTimeout(Words words) {
