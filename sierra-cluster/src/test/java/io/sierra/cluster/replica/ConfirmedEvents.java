@@ -8,13 +8,17 @@ import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Events of each partition that readers of any node have seen. All nodes must show the same, each
- * event once, without gaps in sequences and versions. A violation ends the run.
+ * event once, with no gaps in sequences and versions but those of orders to trim. A violation ends
+ * the run.
  */
 final class ConfirmedEvents {
     private final List<List<StoredEvent>> partitions = new ArrayList<>();
@@ -25,6 +29,9 @@ final class ConfirmedEvents {
 
     /** Orders to erase events, by their ids, whether they are stored or not. */
     private final Map<EventId, Erasure> orders = new HashMap<>();
+
+    /** Ids of the events that are named by confirmed orders to trim. */
+    private final Set<EventId> expired = new HashSet<>();
 
     /** Whether disks have forgotten what was confirmed: nothing is compared from then on. */
     private boolean hasForgotten;
@@ -58,6 +65,7 @@ final class ConfirmedEvents {
         }
         long[] next = {from};
         List<StoredEvent> shown = new ArrayList<>();
+        List<Long> passed = new ArrayList<>();
         if (end > from) {
             var _ =
                     store.reader()
@@ -69,11 +77,23 @@ final class ConfirmedEvents {
                                     end,
                                     event -> {
                                         StoredEvent found = StoredEvent.of(event);
+                                        passUpTo(
+                                                found.partitionSequence(),
+                                                partitionId,
+                                                next,
+                                                passed);
                                         take(node, partitionId, next[0], found);
                                         shown.add(found);
                                         next[0]++;
                                         return true;
                                     });
+        }
+        passUpTo(end, partitionId, next, passed);
+        for (long sequence : passed) {
+            StoredEvent event = partitions.get(partitionId).get((int) sequence);
+            if (!hasExpired(event)) {
+                throw violation("%s lacks %s", node, event);
+            }
         }
         if (next[0] != end) {
             throw violation(
@@ -81,11 +101,26 @@ final class ConfirmedEvents {
                     node, next[0], partitionId, end);
         }
         for (StoredEvent event : shown) {
+            if (isNamed(event, end, order -> order.expiry() != null)) {
+                throw violation("%s shows %s, which it knows to have expired", node, event);
+            }
             if (!event.isErased() && isErased(event, end)) {
                 throw violation("%s shows %s, which it knows to be erased", node, event);
             }
         }
         return end;
+    }
+
+    /** Passes over the known events before a sequence, and notes them. */
+    private void passUpTo(long sequence, int partitionId, long[] next, List<Long> passed) {
+        for (; next[0] < Math.min(sequence, end(partitionId)); next[0]++) {
+            passed.add(next[0]);
+        }
+    }
+
+    /** Whether a confirmed order trims an event. */
+    boolean hasExpired(StoredEvent event) {
+        return expired.contains(event.id());
     }
 
     /** Notes an order that a client is going to give. */
@@ -95,12 +130,17 @@ final class ConfirmedEvents {
 
     /** Whether an order before this sequence erases the event. */
     private boolean isErased(StoredEvent event, long end) {
+        return isNamed(event, end, _ -> true);
+    }
+
+    private boolean isNamed(StoredEvent event, long end, Predicate<Erasure> kind) {
         return !orders.isEmpty()
                 && partitions.get(event.partitionId()).stream()
                         .limit(end)
                         .map(other -> orders.get(other.id()))
                         .anyMatch(order ->
                                 order != null
+                                        && kind.test(order)
                                         && order.streamId().toString().equals(event.streamId())
                                         && order.firstVersion() <= event.streamVersion()
                                         && event.streamVersion() <= order.lastVersion());
@@ -139,6 +179,14 @@ final class ConfirmedEvents {
                 throw violation("%s shows %s, and another one %s", node, event, other);
             }
             return;
+        }
+        Erasure order = orders.get(event.id());
+        if (order != null && order.expiry() != null) {
+            events.stream()
+                    .filter(older ->
+                            older.streamId().equals(order.streamId().toString())
+                                    && older.streamVersion() <= order.lastVersion())
+                    .forEach(older -> expired.add(older.id()));
         }
         events.add(event);
         StoredEvent twin = byId.putIfAbsent(event.id(), event);

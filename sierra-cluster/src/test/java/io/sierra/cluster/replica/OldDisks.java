@@ -27,12 +27,14 @@ final class OldDisks {
 
     private final SimulationWorld world;
     private final List<SimulatedServer> servers;
+    private final ConfirmedEvents confirmed;
     private final Map<SimulatedServer, MemoryDevice> copies = new LinkedHashMap<>();
 
     /** Events by partition that each node has shown when it was started last. */
     private final Map<SimulatedServer, List<List<StoredEvent>>> known = new HashMap<>();
 
-    OldDisks(SimulationWorld world, List<SimulatedServer> servers) {
+    OldDisks(SimulationWorld world, List<SimulatedServer> servers, ConfirmedEvents confirmed) {
+        this.confirmed = confirmed;
         this.world = world;
         this.servers = servers;
     }
@@ -86,8 +88,8 @@ final class OldDisks {
         return store.buckets().stream().allMatch(bucket -> bucket.state() instanceof Bucket.Open);
     }
 
-    private static List<StoredEvent> eventsOf(EventStore store, int partitionId)
-            throws IOException {
+    /** Leaves out expired events, which an old disk may still show. */
+    private List<StoredEvent> eventsOf(EventStore store, int partitionId) throws IOException {
         List<StoredEvent> events = new ArrayList<>();
         store.scanPartition(
                 partitionId,
@@ -95,6 +97,7 @@ final class OldDisks {
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
                 event -> events.add(StoredEvent.of(event)));
+        events.removeIf(confirmed::hasExpired);
         return events;
     }
 
@@ -112,7 +115,11 @@ final class OldDisks {
             Conflict conflict = process.viewOf(partitionId).conflict();
             if (conflict != null) {
                 world.note("node %d: %s", server.index(), conflict);
-                events = events.subList(0, (int) conflict.firstSequence());
+                events =
+                        events.stream()
+                                .filter(event ->
+                                        event.partitionSequence() < conflict.firstSequence())
+                                .toList();
             }
             requireSameStart(server, events, common, false);
             common = events.size() > common.size() ? events : common;

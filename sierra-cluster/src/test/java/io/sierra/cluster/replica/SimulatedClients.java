@@ -17,12 +17,16 @@ import io.sierra.storage.StoredEvent;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.OrderFields;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,8 +53,18 @@ final class SimulatedClients {
     private final long[] stored;
     private boolean isOver;
 
+    /** Whether some orders have let events expire, and whether further ones do. */
+    private final boolean hasTrims;
+
+    private boolean trims;
+
     SimulatedClients(
-            SimulationWorld world, List<SimulatedServer> servers, ConfirmedEvents confirmed) {
+            SimulationWorld world,
+            List<SimulatedServer> servers,
+            ConfirmedEvents confirmed,
+            boolean trims) {
+        this.trims = trims;
+        this.hasTrims = trims;
         this.world = world;
         this.confirmed = confirmed;
         this.servers = servers;
@@ -81,6 +95,10 @@ final class SimulatedClients {
     }
 
     private SimulatedAppend newAppend(int partitionId) {
+        SimulatedAppend trim = trims && world.isOneIn(8) ? newTrim(partitionId) : null;
+        if (trim != null) {
+            return trim;
+        }
         if (world.isOneIn(30)) {
             List<StoredEvent> events =
                     confirmed.eventsOf(partitionId).stream()
@@ -121,18 +139,69 @@ final class SimulatedClients {
                         firstSequence,
                         last.partitionSequence(),
                         /* user= */ null);
+        return newOrder(partitionId, Erasure.EVENT_NAME, payload);
+    }
+
+    /** Trims a stream up to an event that nobody will send again: its id is forgotten. */
+    private @Nullable SimulatedAppend newTrim(int partitionId) {
+        Set<EventId> underWay =
+                appends.stream()
+                        .filter(append -> !append.isDone() || append.isUnderWay())
+                        .flatMap(append -> append.command().events().stream())
+                        .map(NewEvent::id)
+                        .collect(Collectors.toSet());
+        String stream = streamIn(partitionId);
+        List<StoredEvent> events =
+                confirmed.eventsOf(partitionId).stream()
+                        .filter(event ->
+                                event.streamId().equals(stream) && !confirmed.hasExpired(event))
+                        .takeWhile(event -> !underWay.contains(event.id()))
+                        .toList();
+        if (events.isEmpty()) {
+            return null;
+        }
+        StoredEvent first = events.getFirst();
+        StoredEvent last =
+                world.isOneIn(3)
+                        ? events.get(world.random().nextInt(events.size()))
+                        : events.getLast();
+        Erasure order =
+                new Erasure(
+                        partitionId,
+                        0,
+                        0,
+                        0,
+                        StreamId.of(stream),
+                        first.streamVersion(),
+                        last.streamVersion(),
+                        first.partitionSequence(),
+                        last.partitionSequence(),
+                        new Expiry.Trim(/* isAll= */ world.isOneIn(4), /* snapshotsEnd= */ 0));
+        return newOrder(
+                partitionId,
+                order.eventName(),
+                OrderFields.write(order, last.partitionKey(), /* user= */ null));
+    }
+
+    private SimulatedAppend newOrder(int partitionId, String name, byte[] payload) {
         PartitionKey key = Erasure.keyOf(partitionId);
         EventId id = EventId.generate(world.time().now() / MILLI, key.hash(), world.random());
         confirmed.onOrder(id, Objects.requireNonNull(Erasure.parse(partitionId, 0, 0, 0, payload)));
         NewEvent event =
-                NewEvents.event(Erasure.STREAM.toString(), id, new ExpectedVersion.Any(), payload);
+                new NewEvent(
+                        Erasure.STREAM,
+                        NewEvents.utf8(name),
+                        id,
+                        new ExpectedVersion.Any(),
+                        NewEvent.NOW,
+                        payload,
+                        new byte[0]);
         return new SimulatedAppend(
                 appends.size(), partitionId, new Command.AppendMany(key, List.of(event)));
     }
 
     private NewEvent newEvent(int partitionId, PartitionKey key, boolean isFirst) {
-        String stream =
-                "s%d-%d".formatted(partitionId, world.random().nextInt(STREAMS_IN_A_PARTITION));
+        String stream = streamIn(partitionId);
         long millis = world.time().now() / MILLI;
         byte[] payload = new byte[payloadBytes()];
         world.random().nextBytes(payload);
@@ -141,6 +210,10 @@ final class SimulatedClients {
                 EventId.generate(millis, key.hash(), world.random()),
                 isFirst ? expectedVersion(stream) : new ExpectedVersion.Any(),
                 payload);
+    }
+
+    private String streamIn(int partitionId) {
+        return "s%d-%d".formatted(partitionId, world.random().nextInt(STREAMS_IN_A_PARTITION));
     }
 
     private int payloadBytes() {
@@ -154,6 +227,11 @@ final class SimulatedClients {
     /** A version, often right as far as known. */
     private ExpectedVersion expectedVersion(String stream) {
         long known = knownVersions.getOrDefault(stream, -1L);
+        if (hasTrims) { // whether a stream is empty depends on the moment then
+            return known < 0 || !world.isOneIn(4)
+                    ? new ExpectedVersion.Any()
+                    : new ExpectedVersion.Exactly(known);
+        }
         return switch (world.random().nextInt(8)) {
             case 0 -> new ExpectedVersion.Empty();
             case 1 -> new ExpectedVersion.Exists();
@@ -263,6 +341,7 @@ final class SimulatedClients {
 
     /** Begins anew: stored events may be gone. */
     void forget() {
+        trims = false;
         open.clear();
         knownVersions.clear();
         knownEnds = new long[knownEnds.length];

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * all nodes have copies.
  */
 final class StoresSimulation {
+    /** Smaller seeds tell stories in which nothing expires. */
+    static final long FIRST_SEED_WITH_TRIMS = 10_000;
+
     private static final int MAX_TROUBLES = 12;
     private static final long WATCH_EVERY = 10 * MILLI;
 
@@ -72,8 +75,9 @@ final class StoresSimulation {
         this.wanted = sizes.removeFirst();
         this.placement = placement();
         addServers();
-        this.clients = new SimulatedClients(world, servers, confirmed);
-        this.oldDisks = new OldDisks(world, servers);
+        this.clients =
+                new SimulatedClients(world, servers, confirmed, seed >= FIRST_SEED_WITH_TRIMS);
+        this.oldDisks = new OldDisks(world, servers, confirmed);
         world.time().after(WATCH_EVERY, this::watch);
         trace.note(
                 "%s, %s, %s, %s, %s",

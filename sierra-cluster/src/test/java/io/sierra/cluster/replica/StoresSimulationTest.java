@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
  */
 final class StoresSimulationTest {
     private static final int SEEDS = 100;
+    private static final int SEEDS_WITH_TRIMS = 20;
 
     /** Seed to run alone. */
     private static final String SEED = "sierra.seed";
@@ -25,11 +26,17 @@ final class StoresSimulationTest {
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
     void whatWasAcknowledgedIsOnAllNodesOnceAndTheClusterGoesOn() {
         Long only = Long.getLong(SEED);
-        SimulationRun run =
-                new SimulationRun(
-                        StoresSimulation::tell,
-                        only == null ? 0 : only,
-                        only == null ? SEEDS : only + 1);
+        tell(only == null ? 0 : only, only == null ? SEEDS : 1);
+    }
+
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    void allNodesLackWhatHasExpired_andNothingElse() {
+        tell(StoresSimulation.FIRST_SEED_WITH_TRIMS, SEEDS_WITH_TRIMS);
+    }
+
+    private static void tell(long firstSeed, int seeds) {
+        SimulationRun run = new SimulationRun(StoresSimulation::tell, firstSeed, firstSeed + seeds);
         run.run(Runtime.getRuntime().availableProcessors(), () -> false, _ -> {});
         assertThat(run.failures())
                 .withFailMessage(() -> Simulate.describe(SimulateCluster.CLUSTER, run.failures()))

@@ -253,7 +253,7 @@ final class BucketWriter implements AutoCloseable {
     }
 
     private boolean isPartFull() {
-        return openIndex().eventCount() >= files.lengths().maxEvents();
+        return openIndex().itemCount() >= files.lengths().maxEvents();
     }
 
     /** Whether the segment may go on. Not after damage: a start has to come across that again. */

@@ -292,7 +292,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     /** Keeps no more events in memory than a bucket that is running. */
     private void cutLongIndex(long offset) {
         if (mayCutIndex
-                && index.eventCount()
+                && index.itemCount()
                         > (long) BucketWriter.MAX_INDEXES * files.lengths().maxEvents()) {
             mayCutIndex = lastCorruption < 0 && logs.keySet().stream().allMatch(walk::isWhole);
             if (mayCutIndex) {

@@ -1,8 +1,10 @@
 package io.sierra.storage.index;
 
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.index.LaterPieces.Piece;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  * postings below the count. A grown table is filled before its reference is released; a reader of
  * the old one sees it unchanged.
  *
- * <p>After lost numbers a series continues in another slot of the same key. It is then in pieces,
- * and the one with the largest first number is the last.
+ * <p>After lost or expired numbers a series continues in {@link LaterPieces}.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class OpenSeries {
@@ -33,6 +34,7 @@ final class OpenSeries {
     private final int pageBits;
     private final Postings postings;
     private final @Nullable Page[] pages;
+    private final LaterPieces later;
     private long memoryBytes;
     private long count;
     private long postingCount;
@@ -41,6 +43,7 @@ final class OpenSeries {
     OpenSeries(int pageBits, Postings postings) {
         this.pageBits = pageBits;
         this.postings = postings;
+        this.later = new LaterPieces(postings);
         this.pages = new @Nullable Page[1 << pageBits];
         this.memoryBytes = (long) pages.length * Integer.BYTES;
     }
@@ -68,29 +71,36 @@ final class OpenSeries {
         int slot = page.find(keyHigh, keyLow);
         if (slot < 0) {
             long word = Page.firstNumberWord(number, hasDefaultPartitionKey);
-            putPiece(page, ~slot, keyHigh, keyLow, word, units);
+            page.put(~slot, postings.start(units), keyHigh, keyLow, word);
+            count++;
             return;
         }
+        Piece last = later.upTo(keyHigh, keyLow, Long.MAX_VALUE);
         long state = page.state(slot);
-        long expected = page.firstNumber(slot) + Postings.count(state);
-        if (number == expected) {
+        long expected =
+                last != null ? last.endNumber() : page.firstNumber(slot) + Postings.count(state);
+        if (number == expected && last == null) {
             if (!hasDefaultPartitionKey) page.forgetDefaultPartitionKey(slot);
             page.setState(slot, postings.append(state, units));
             postingCount++;
+        } else if (number == expected && last != null) {
+            later.put(
+                    keyHigh,
+                    keyLow,
+                    new Piece(
+                            last.firstNumber(),
+                            postings.append(last.state(), units),
+                            last.hasDefaultPartitionKey() && hasDefaultPartitionKey));
+            postingCount++;
         } else if (number > expected && mayBeBehindGap) {
-            page.hasPieces = true; // before the slot is released: its readers see this
-            long word = Page.firstNumberWord(number, hasDefaultPartitionKey);
-            putPiece(page, page.freeSlot(keyHigh), keyHigh, keyLow, word, units);
+            later.put(
+                    keyHigh,
+                    keyLow,
+                    new Piece(number, postings.start(units), hasDefaultPartitionKey));
         } else {
             throw new IllegalArgumentException(
                     "number " + number + " in a series, expected " + expected);
         }
-    }
-
-    private void putPiece(
-            Page page, int slot, long keyHigh, long keyLow, long firstNumberWord, int units) {
-        page.put(slot, postings.start(units), keyHigh, keyLow, firstNumberWord);
-        count++;
     }
 
     /** Reads the first place of a search for a series, to bring it into the processor's caches. */
@@ -104,7 +114,12 @@ final class OpenSeries {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return -1;
         int slot = page.find(keyHigh, keyLow);
-        return slot < 0 ? -1 : page.firstNumber(slot) + Postings.count(page.state(slot)) - 1;
+        if (slot < 0) return -1;
+        Piece last = later.upTo(keyHigh, keyLow, Long.MAX_VALUE);
+        return (last != null
+                        ? last.endNumber()
+                        : page.firstNumber(slot) + Postings.count(page.state(slot)))
+                - 1;
     }
 
     /**
@@ -116,12 +131,12 @@ final class OpenSeries {
             long keyHigh, long keyLow, long first, long end, int segmentNumber, long[] locations) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return end;
+        int slot = page.find(keyHigh, keyLow);
         long oldest = end;
-        while (oldest > first) {
-            int slot = page.findPiece(keyHigh, keyLow, oldest - 1);
-            if (slot < 0) return oldest;
-            oldest = page.firstNumber(slot);
-            long state = page.state(slot);
+        while (slot >= 0 && oldest > Math.max(first, page.firstNumber(slot))) {
+            Piece piece = later.upTo(keyHigh, keyLow, oldest - 1);
+            oldest = piece != null ? piece.firstNumber() : page.firstNumber(slot);
+            long state = piece != null ? piece.state() : page.state(slot);
             long from = Math.max(first, oldest);
             long to = Math.min(end, oldest + Postings.count(state));
             for (long number = from; number < to; number++) {
@@ -142,35 +157,39 @@ final class OpenSeries {
             long keyHigh, long keyLow, long number, int segmentNumber, FoundEvent found) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return -1;
-        int slot = page.findPiece(keyHigh, keyLow, number);
-        if (slot < 0) return -1;
-        long state = page.state(slot);
+        int slot = page.find(keyHigh, keyLow);
+        if (slot < 0 || page.firstNumber(slot) > number) return -1;
+        Piece piece = later.upTo(keyHigh, keyLow, number);
+        long first = piece != null ? piece.firstNumber() : page.firstNumber(slot);
+        long state = piece != null ? piece.state() : page.state(slot);
         int count = Postings.count(state);
-        long index = Math.min(number - page.firstNumber(slot), count - 1);
-        long location = FrameLocation.ofUnits(segmentNumber, postings.get(state, (int) index));
-        found.set(location, page.hasDefaultPartitionKey(slot), /* isSealed= */ false);
-        found.setNumbersInSegment(page.firstNumber(slot), count);
-        return page.firstNumber(slot) + index;
+        long index = Math.min(number - first, count - 1);
+        found.set(
+                FrameLocation.ofUnits(segmentNumber, postings.get(state, (int) index)),
+                piece != null ? piece.hasDefaultPartitionKey() : page.hasDefaultPartitionKey(slot),
+                /* isSealed= */ false);
+        found.setNumbersInSegment(first, count);
+        return first + index;
     }
 
     /** The smallest number of a series from this one on, -1 if it has none here. */
     long firstNumberFrom(long keyHigh, long keyLow, long number) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return -1;
-        long first = -1;
-        int slot = page.findPiece(keyHigh, keyLow, Long.MAX_VALUE);
-        while (slot >= 0) { // from the last piece down
-            long start = page.firstNumber(slot);
-            if (start + Postings.count(page.state(slot)) <= number) break;
-            first = Math.max(start, number);
-            slot = page.findPiece(keyHigh, keyLow, start - 1);
-        }
-        return first;
+        int slot = page.find(keyHigh, keyLow);
+        if (slot < 0) return -1;
+        // First: if there is a next piece, those before it are complete.
+        Piece next = later.after(keyHigh, keyLow, number);
+        Piece piece = later.upTo(keyHigh, keyLow, number);
+        long first = piece != null ? piece.firstNumber() : page.firstNumber(slot);
+        long state = piece != null ? piece.state() : page.state(slot);
+        if (number < first + Postings.count(state)) return Math.max(first, number);
+        return next == null ? -1 : next.firstNumber();
     }
 
     /** Number of pieces: one for each series unless numbers are lost. */
     long count() {
-        return count;
+        return count + later.count();
     }
 
     /** Count of the numbers in all pieces, without the last one of each. */
@@ -179,12 +198,15 @@ final class OpenSeries {
     }
 
     long memoryBytes() {
-        return memoryBytes;
+        return memoryBytes + later.memoryBytes();
     }
 
     /** Entries in ascending order. Only for a complete index. */
-    OpenSeriesCursor cursor(int segmentNumber) {
-        return new OpenSeriesCursor(pages, postings, segmentNumber);
+    SeriesCursor cursor(int segmentNumber) {
+        SeriesCursor first = new OpenSeriesCursor(pages, postings, segmentNumber);
+        return later.count() == 0
+                ? first
+                : new MergedSeries(List.of(first, later.cursor(segmentNumber)));
     }
 
     private int pageOf(long keyHigh) {
@@ -206,9 +228,6 @@ final class OpenSeries {
         private final int pageBits;
         private int size;
 
-        /** Whether a key may have several slots. */
-        private boolean hasPieces;
-
         Page(int capacity, int pageBits) {
             this.words = new long[capacity * WORDS];
             this.pageBits = pageBits;
@@ -223,44 +242,21 @@ final class OpenSeries {
         }
 
         /**
-         * Slot of a key's last piece, or {@code ~slot} of the free one where it would go. Readers
-         * must not use the free slot: it may belong to another key a moment later.
+         * Slot of a key, or {@code ~slot} of the free one where it would go. Readers must not use
+         * the free slot: it may belong to another key a moment later.
          */
         int find(long keyHigh, long keyLow) {
             int slot = firstSlot(keyHigh);
             while (state(slot) != 0) {
                 if (keyHigh(slot) == keyHigh && keyLow(slot) == keyLow) {
-                    return hasPieces ? lastPiece(slot, keyHigh, keyLow, Long.MAX_VALUE) : slot;
+                    return slot;
                 }
                 slot = next(slot);
             }
             return ~slot;
         }
 
-        /** Slot of the last piece that does not begin after a number, or -1. */
-        int findPiece(long keyHigh, long keyLow, long number) {
-            int slot = find(keyHigh, keyLow);
-            if (slot < 0) return -1;
-            if (firstNumber(slot) <= number) return slot;
-            return hasPieces ? lastPiece(firstSlot(keyHigh), keyHigh, keyLow, number) : -1;
-        }
-
-        /** The slot with the largest first number up to {@code number}, or -1. */
-        private int lastPiece(int from, long keyHigh, long keyLow, long number) {
-            int last = -1;
-            for (int slot = from; state(slot) != 0; slot = next(slot)) {
-                if (keyHigh(slot) == keyHigh
-                        && keyLow(slot) == keyLow
-                        && firstNumber(slot) <= number
-                        && (last < 0 || firstNumber(slot) > firstNumber(last))) {
-                    last = slot;
-                }
-            }
-            return last;
-        }
-
-        /** Free slot for another piece of a key. */
-        int freeSlot(long keyHigh) {
+        private int freeSlot(long keyHigh) {
             int slot = firstSlot(keyHigh);
             while (state(slot) != 0) slot = next(slot);
             return slot;
@@ -288,7 +284,7 @@ final class OpenSeries {
         }
 
         void putAll(Page old) {
-            hasPieces = old.hasPieces;
+
             for (int slot = 0; slot < old.capacity(); slot++) {
                 long state = old.state(slot);
                 if (state == 0) continue;
@@ -336,8 +332,7 @@ final class OpenSeries {
 
         private int compare(int slot, int other) {
             int order = Long.compareUnsigned(keyHigh(slot), keyHigh(other));
-            if (order == 0) order = Long.compareUnsigned(keyLow(slot), keyLow(other));
-            return order != 0 ? order : Long.compare(firstNumber(slot), firstNumber(other));
+            return order != 0 ? order : Long.compareUnsigned(keyLow(slot), keyLow(other));
         }
     }
 }

@@ -190,7 +190,7 @@ final class TableStore {
 
         private void add(EventSink.Item item) {
             try {
-                if (index.eventCount() >= MAX_REBUILT_AT_ONCE) writePart(item.frameFileOffset());
+                if (index.itemCount() >= MAX_REBUILT_AT_ONCE) writePart(item.frameFileOffset());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.index.EventSink.Loss;
 import io.sierra.storage.segment.LostEntries.Versions;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -74,7 +75,7 @@ class OpenIndexTest {
     }
 
     @Test
-    void cursors_areSorted_andHaveAll() {
+    void cursors_areSorted_andHaveAll() throws IOException {
         Random random = new Random(1);
         Map<Long, Integer> counts = new HashMap<>();
         List<Long> hashes = new ArrayList<>();
@@ -93,7 +94,7 @@ class OpenIndexTest {
         }
         assertThat(next(events)).isFalse();
 
-        OpenSeriesCursor streams = index.streams().cursor(5);
+        SeriesCursor streams = index.streams().cursor(5);
         for (long key : counts.keySet().stream().sorted(Long::compareUnsigned).toList()) {
             assertThat(streams.next()).isTrue();
             assertThat(streams.keyHigh()).isEqualTo(key);
@@ -225,5 +226,23 @@ class OpenIndexTest {
 
     private static long orNone(@Nullable Long number) {
         return number == null ? -1 : number;
+    }
+
+    /** As in a partition in which every second event has expired. */
+    @Test
+    void manyHoles_takeNoLongerThanEvents() {
+        OpenIndex index = new OpenIndex(0);
+        int holes = 200_000;
+        for (int i = 0; i < holes; i++) {
+            index.accept(new EventSink.Loss(0, 3L * i, 3L * i + 2, List.of(), 16L * i));
+            index.accept(
+                    new EventSink.Event(0, 3L * i + 2, 1, 2, 2L * i, false, i, 0, 16L * i + 8));
+        }
+
+        long partition = IndexHash.ofPartition(0);
+        assertThat(index.itemCount()).isEqualTo(2 * holes);
+        assertThat(index.partitions().lastNumber(partition, 0)).isEqualTo(3L * holes - 1);
+        assertThat(index.partitions().firstNumberFrom(partition, 0, 301)).isEqualTo(302);
+        assertThat(index.streams().lastNumberUpTo(1, 2, 301, 0, new FoundEvent())).isEqualTo(300);
     }
 }
