@@ -67,7 +67,11 @@ final class Append {
             String name,
             ExpectedVersion expected,
             byte[] payload,
-            byte[] metadata) {}
+            byte[] metadata) {
+        Write expecting(ExpectedVersion other) {
+            return new Write(stream, id, time, name, other, payload, metadata);
+        }
+    }
 
     /**
      * Where the events are.
@@ -144,6 +148,43 @@ final class Append {
     /** Makes the append depend on another stream with the same key. */
     void check(String stream, ExpectedVersion expected) {
         checks.add(new Check(stream, expected));
+    }
+
+    /** The same events, which depend on no other stream. */
+    Append withoutChecks() {
+        Append copy = new Append(key, isKeyNamed, command);
+        copy.writes.addAll(writes);
+        return copy;
+    }
+
+    /**
+     * The same for a stream that is empty since its events have expired: its versions go on, so the
+     * second event does not follow version 0. Null if that is not the reason for the conflict.
+     */
+    @Nullable Append renumbered(ConflictException conflict) {
+        String refusal = String.valueOf(conflict.getMessage());
+        Append copy = new Append(key, isKeyNamed, command);
+        copy.checks.addAll(checks);
+        String stream = null;
+        long next = conflict.currentVersion();
+        boolean hasChanged = false;
+        for (Write write : writes) {
+            if (write.stream().equals(stream)
+                    && write.expected()
+                            .equals(ExpectedVersion.at(next - conflict.currentVersion()))) {
+                copy.add(write.expecting(ExpectedVersion.at(next++)));
+                hasChanged = true;
+                continue;
+            }
+            if (write.expected() instanceof ExpectedVersion.Empty
+                    && refusal.endsWith(
+                            " but expected 0 for partition key %s and stream id %s"
+                                    .formatted(key, write.stream()))) {
+                stream = write.stream();
+            }
+            copy.add(write);
+        }
+        return hasChanged && conflict.currentVersion() > 0 ? copy : null;
     }
 
     List<Write> writes() {

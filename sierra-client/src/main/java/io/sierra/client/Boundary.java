@@ -8,7 +8,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Boundary<E> {
     private static final int ATTEMPTS = 10;
-    private static final long LONGEST_PAUSE_MILLIS = 64;
 
     private final TypedEvents<E> events;
     private final Calls calls;
@@ -46,6 +45,7 @@ public final class Boundary<E> {
      * @param id makes that a repeated command is carried out once
      * @throws IllegalArgumentException if a stream does not have the tag
      * @throws ConflictException if others were faster at every attempt
+     * @throws ExpiredEventsException if events of one of the streams have expired
      * @throws RuntimeException from the rules, if they refuse the command
      */
     public <C, S> Outcome<S, E> decide(
@@ -120,31 +120,25 @@ public final class Boundary<E> {
     }
 
     /**
-     * Adds the events of a stream, up to this version at least: a node may lag for a moment.
+     * Adds the events of a stream's present life, up to this version at least: a node may lag for a
+     * moment.
      *
-     * @return version of the last event; -1 if the stream is empty
+     * @return the last version that the stream was given, or -1
      */
     private long read(String stream, long version, List<Recorded<E>> all) {
-        long since = System.nanoTime();
-        for (long pause = 1; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS)) {
-            List<Recorded<E>> stored = new ArrayList<>();
-            EventQuery<E>.Pages pages = events.read(stream).from(0).pages();
-            pages.forEachRemaining(stored::add);
-            if (pages.lastVersion() >= version) {
-                all.addAll(stored);
-                return pages.lastVersion();
-            }
-            if (System.nanoTime() - since > calls.patienceNanos()) {
-                throw new UnavailableException(
-                        "no node shows version %d of stream %s".formatted(version, stream));
-            }
-            try {
-                TimeUnit.MILLISECONDS.sleep(pause);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new UnavailableException("interrupted while a node lagged");
-            }
-        }
+        // The state is a number of events, so that a read that begins again drops the later ones.
+        Integer before = all.size();
+        BiFunction<Integer, Recorded<E>, Integer> add =
+                (count, event) -> {
+                    all.subList(count, all.size()).clear();
+                    all.add(event);
+                    return count + 1;
+                };
+        Known<Integer> read =
+                new Replay<>(events, calls, stream, () -> before, add, unused -> null)
+                        .readOn(new Known<>(before, -1), version);
+        all.subList(read.state(), all.size()).clear();
+        return read.version();
     }
 
     private static Map<String, Long> latest(Lookup lookup, List<String> streams) {

@@ -7,7 +7,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 public final class CommandHandler<C, S, E> {
     private static final int DEFAULT_ATTEMPTS = 5;
     private static final int KEPT_STATES = 1000;
-    private static final long LONGEST_PAUSE_MILLIS = 64;
 
     private final TypedEvents<E> events;
     private final Calls calls;
@@ -27,12 +26,8 @@ public final class CommandHandler<C, S, E> {
     private final @Nullable Snapshots<S> snapshots;
     private final Map<String, Known<S>> states;
 
-    /**
-     * A state with the version of its last event; -1 before the first one.
-     *
-     * @param version 0-based
-     */
-    record Known<S>(S state, long version) {}
+    /** Whether the server refuses this user's transactions, or is too old for their conditions. */
+    @Published private volatile boolean cannotCheck;
 
     /**
      * The result of a command.
@@ -110,6 +105,7 @@ public final class CommandHandler<C, S, E> {
      * Carries out a command once, however often it is repeated.
      *
      * @throws ConflictException if others were faster at every attempt
+     * @throws ExpiredEventsException if events have expired that no snapshot covers
      * @throws RuntimeException from the rules, if they refuse the command
      */
     public Outcome<S, E> handle(
@@ -119,11 +115,12 @@ public final class CommandHandler<C, S, E> {
             known = load(stream);
         }
         int attempt = 1;
+        boolean wasEmptied = false;
         while (true) {
             Decision<E> decision = decide(known, command);
             if (decision.events().isEmpty()) {
                 Known<S> newest = current(stream, known);
-                if (newest.version() == known.version()) {
+                if (newest.version() == known.version() && newest.isEmpty() == known.isEmpty()) {
                     return withoutEvents(stream, id, known, decision);
                 }
                 known = newest;
@@ -132,7 +129,9 @@ public final class CommandHandler<C, S, E> {
             try {
                 return append(stream, known, decision.events(), id, metadata);
             } catch (ConflictException e) {
-                if (attempt++ == attempts) {
+                if (!wasEmptied && e.isAboutMissingEvents()) {
+                    wasEmptied = true; // no writer was faster, so it counts as no attempt
+                } else if (attempt++ == attempts) {
                     throw e;
                 }
                 known = readOn(stream, known, e.currentVersion());
@@ -169,13 +168,13 @@ public final class CommandHandler<C, S, E> {
             List<E> decided,
             @Nullable CommandId id,
             Metadata metadata) {
-        ExpectedVersion expected =
-                known.version() < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(known.version());
         IdConflictException conflict = null;
         try {
-            Appended appended = events.append(stream, expected, decided, id, metadata);
-            long version = known.version() + decided.size();
-            if (appended.lastVersion() == version) {
+            Appended appended = store(stream, known, decided, id, metadata);
+            long version = appended.lastVersion();
+            // A stream that was seen without events may have had a whole life since.
+            if (version == known.version() + decided.size()
+                    || (known.version() < 0 && id == null)) {
                 S state = known.state();
                 for (E event : decided) {
                     state = decider.evolve(state, event);
@@ -183,10 +182,45 @@ public final class CommandHandler<C, S, E> {
                 keep(stream, known.version(), new Known<>(state, version));
                 return new Outcome<>(state, decided, version, /* repeated= */ false);
             }
+            if (!lookup().shows(stream, version) && lookup().life(stream).firstLeft() > version) {
+                // The command was carried out before, and its events have expired.
+                Known<S> now = current(stream, known);
+                return new Outcome<>(now.state(), List.of(), now.version(), /* repeated= */ true);
+            }
         } catch (IdConflictException e) {
             conflict = e;
         }
         return before(stream, known, id, conflict);
+    }
+
+    /**
+     * Appends the events. A stream that was trimmed altogether keeps its last version, so the
+     * append also asks that it still has events: the state might be that of its earlier life.
+     */
+    private Appended store(
+            String stream,
+            Known<S> known,
+            List<E> decided,
+            @Nullable CommandId id,
+            Metadata metadata) {
+        ExpectedVersion expected =
+                known.version() < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(known.version());
+        Transaction<E> transaction =
+                events.transaction(id).append(stream, expected, decided, metadata);
+        if (known.isEmpty() || cannotCheck) {
+            return transaction.commit();
+        }
+        try {
+            return transaction.check(stream, ExpectedVersion.exists()).commit();
+        } catch (RefusedException e) {
+            Appended appended = transaction.withoutChecks().commit();
+            cannotCheck = true;
+            return appended;
+        }
+    }
+
+    private Lookup lookup() {
+        return new Lookup(calls);
     }
 
     /** The outcome of a command that is stored already, perhaps with other events. */
@@ -216,7 +250,7 @@ public final class CommandHandler<C, S, E> {
             return null;
         }
         int keyHash = Append.keyOf(stream).hash();
-        StoredEvent first = new Lookup(calls).find(id.eventId(stream, keyHash, 0)).orElse(null);
+        StoredEvent first = lookup().find(id.eventId(stream, keyHash, 0)).orElse(null);
         if (first == null) {
             return null;
         }
@@ -234,7 +268,11 @@ public final class CommandHandler<C, S, E> {
         return new Outcome<>(current.state(), made, current.version(), /* repeated= */ true);
     }
 
-    /** The current state of a stream. */
+    /**
+     * The current state of a stream.
+     *
+     * @throws ExpiredEventsException if events have expired that no snapshot covers
+     */
     public S state(String stream) {
         Known<S> known = states.get(stream);
         return current(stream, known == null ? load(stream) : known).state();
@@ -242,8 +280,13 @@ public final class CommandHandler<C, S, E> {
 
     /** Updates a state to the last event that the stream's leader has: other nodes may lag. */
     private Known<S> current(String stream, Known<S> known) {
-        long last = new Lookup(calls).lastVersion(stream);
-        return last == known.version() ? known : readOn(stream, known, last);
+        CompletableFuture<Long> asked = lookup().askLastVersion(stream);
+        // Without its last event the state may be that of an earlier life.
+        boolean isAlive = known.isEmpty() || lookup().shows(stream, known.version());
+        long last = Calls.await(asked);
+        boolean isCurrent =
+                last == known.version() && (isAlive || lookup().life(stream).firstLeft() <= last);
+        return isCurrent ? known : readOn(stream, known, last);
     }
 
     private Known<S> load(String stream) {
@@ -256,53 +299,28 @@ public final class CommandHandler<C, S, E> {
         return snapshot == null ? new Known<>(decider.initial(), -1) : snapshot;
     }
 
-    /**
-     * Applies the events after a state. A node may lag for a moment, so it is asked until it shows
-     * this version.
-     */
+    /** Applies the events after a state, at least up to this version. */
     private Known<S> readOn(String stream, Known<S> known, long version) {
-        long since = System.nanoTime();
-        long wanted = Math.max(version, known.version());
-        Known<S> current = known;
-        for (long pause = 1; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS)) {
-            EventQuery<E>.Pages pages =
-                    events.read(stream).from(Math.max(0, current.version())).pages();
-            while (pages.hasNext()) {
-                Recorded<E> event = pages.next();
-                if (event.version() > current.version()) {
-                    current = after(current, event);
-                }
-            }
-            long shown = pages.lastVersion();
-            current = new Known<>(current.state(), Math.max(current.version(), shown));
-            if (shown >= wanted) {
-                keep(stream, known.version(), current);
-                return current;
-            }
-            if (System.nanoTime() - since > calls.patienceNanos()) {
-                throw new UnavailableException(
-                        "no node shows version %d of stream %s".formatted(wanted, stream));
-            }
-            pause(pause);
-        }
+        Known<S> current = replay(stream).readOn(known, version);
+        keep(stream, known.version(), current);
+        return current;
     }
 
-    private Known<S> after(Known<S> known, Recorded<E> event) {
-        return new Known<>(decider.evolve(known.state(), event.event()), event.version());
-    }
-
-    private static void pause(long millis) {
-        try {
-            TimeUnit.MILLISECONDS.sleep(millis);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new UnavailableException("interrupted while a node was behind");
-        }
+    private Replay<S, E> replay(String stream) {
+        return new Replay<>(
+                events,
+                calls,
+                stream,
+                decider::initial,
+                (state, event) -> decider.evolve(state, event.event()),
+                version -> snapshots == null ? null : snapshots.covering(stream, version));
     }
 
     private void keep(String stream, long before, Known<S> known) {
-        states.merge(stream, known, (old, now) -> old.version() > now.version() ? old : now);
-        if (snapshots != null) {
+        // Whether it is empty is not kept: its life may end without a new version.
+        Known<S> kept = new Known<>(known.state(), known.version());
+        states.merge(stream, kept, (old, now) -> old.version() > now.version() ? old : now);
+        if (snapshots != null && !known.isEmpty()) {
             snapshots.store(stream, before, known.version(), () -> stored(stream, known.version()));
         }
     }
@@ -312,13 +330,6 @@ public final class CommandHandler<C, S, E> {
      * erased since, and must not bring them back.
      */
     private Known<S> stored(String stream, long version) {
-        Known<S> state = start(stream);
-        for (Recorded<E> event : events.read(stream).from(state.version() + 1)) {
-            if (event.version() > version) {
-                break;
-            }
-            state = after(state, event);
-        }
-        return state;
+        return replay(stream).readOn(start(stream), /* version= */ -1, /* lastVersion= */ version);
     }
 }

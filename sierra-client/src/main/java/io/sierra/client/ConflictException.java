@@ -11,6 +11,11 @@ public final class ConflictException extends SierraException {
         this.currentVersion = currentVersion;
     }
 
+    /** Whether the stream was expected to have events, and has none. */
+    boolean isAboutMissingEvents() {
+        return String.valueOf(getMessage()).contains(" but expected exists for ");
+    }
+
     /** Version of the stream's last event; -1 if there is none. */
     public long currentVersion() {
         return currentVersion;

@@ -32,7 +32,8 @@ final class Erasing {
                 new Call<>(RespConnection.encode(words), key.hash(), in -> read(stream, in)));
     }
 
-    private static Erased read(String stream, RespReader in) throws IOException {
+    /** Reads the reply to an order. */
+    static Erased read(String stream, RespReader in) throws IOException {
         RespValue.Dictionary reply = in.read().asDictionary();
         long events = reply.number("events");
         return events == 0

@@ -135,10 +135,15 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
      * @param events without those that the program does not see: erased ones, and those of other
      *     tags
      * @param lastVersion of the last event, even if it is erased; -1 without any
+     * @param count of all events, seen or not
      * @param next null on the last page
      */
     private record Page(
-            List<StoredEvent> events, boolean hasGaps, long lastVersion, @Nullable String next) {
+            List<StoredEvent> events,
+            boolean hasGaps,
+            long lastVersion,
+            long count,
+            @Nullable String next) {
         private List<StoredEvent> first(long count) {
             return events.subList(0, (int) Math.min(count, events.size()));
         }
@@ -154,6 +159,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     final class Pages implements Iterator<Recorded<E>> {
         private Iterator<StoredEvent> page = List.<StoredEvent>of().iterator();
         private long lastVersion = -1;
+        private long count;
         private @Nullable CompletableFuture<Page> nextPage =
                 limit == 0 ? null : fetch(first(), limit);
         private long left = limit;
@@ -169,6 +175,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 nextPage = coming;
                 page = events.iterator();
                 lastVersion = Math.max(lastVersion, come.lastVersion());
+                count += come.count();
             }
             return page.hasNext();
         }
@@ -176,6 +183,11 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         /** Version of the last event of all pages so far, even if it is erased; -1 without any. */
         long lastVersion() {
             return lastVersion;
+        }
+
+        /** Number of versions, from this one on, that the pages so far have passed over. */
+        long missingFrom(long firstVersion) {
+            return count == 0 ? 0 : lastVersion - firstVersion + 1 - count;
         }
 
         @Override
@@ -223,6 +235,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         boolean hasMore = false;
         boolean hasGaps = false;
         long last = -1;
+        long count = 0;
         List<StoredEvent> events = new ArrayList<>();
         String next = null;
         long fields = in.number();
@@ -233,6 +246,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                     for (long left = in.number(); left > 0; left--) {
                         StoredEvent event = StoredEvent.read(in);
                         last = range.numberOf(event);
+                        count++;
                         if (types.shows(event) && range.includes(event)) {
                             events.add(event);
                         } else {
@@ -247,7 +261,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         if (next == null && hasMore && last >= 0) {
             next = Long.toString(isBackwards ? last - 1 : last + 1);
         }
-        return new Page(events, hasGaps, last, hasMore ? next : null);
+        return new Page(events, hasGaps, last, count, hasMore ? next : null);
     }
 
     private static @Nullable String skipped(RespReader in) throws IOException {
@@ -259,6 +273,6 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         Appended wanted = seen;
         return wanted == null
                 ? CompletableFuture.completedFuture(true)
-                : new Lookup(calls).whenShown(wanted.ids().get(wanted.ids().size() - 1));
+                : new Lookup(calls).whenShown(wanted);
     }
 }

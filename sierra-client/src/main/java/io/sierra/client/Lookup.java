@@ -2,6 +2,7 @@ package io.sierra.client;
 
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -35,11 +36,44 @@ final class Lookup {
         return Calls.await(ask(id));
     }
 
-    /** Version of a stream's last event according to its leader, or -1. */
+    /** The last version that a stream was given according to its leader, or -1. */
     long lastVersion(String stream) {
+        return Calls.await(askLastVersion(stream));
+    }
+
+    CompletableFuture<Long> askLastVersion(String stream) {
         List<Object> command = List.of("ESVER", stream, "PARTITION_KEY", Append.keyOf(stream));
-        return calls.call(
+        return calls.start(
                 new Call<>(RespConnection.encode(command), Call.READ, Lookup::readVersion));
+    }
+
+    /** Whether the node shows an event of this version, even an erased one. */
+    boolean shows(String stream, long version) {
+        String at = Long.toString(version);
+        return showsAny(Range.ofStream(stream, Append.keyOf(stream)).scan(at, at));
+    }
+
+    private boolean showsAny(List<Object> scan) {
+        return calls.call(new Call<>(RespConnection.encode(scan), Call.READ, Lookup::readsAny));
+    }
+
+    private static boolean readsAny(RespReader in) throws IOException {
+        return in.read().asDictionary().get("events") instanceof RespValue.Array events
+                && !events.elements().isEmpty();
+    }
+
+    Life life(String stream) {
+        return Calls.await(Life.of(calls, stream, Append.keyOf(stream)));
+    }
+
+    /** Whether the event that was stored at a place has expired. */
+    boolean hasExpired(String stream, int partition, long sequence) {
+        // Once its leader has answered, the node sees the partition up to its end.
+        byte[] command = RespConnection.encode(List.of("EPSEQ", partition));
+        String at = Long.toString(sequence);
+        return calls.call(new Call<>(command, Call.READ, Lookup::readVersion)) > sequence
+                && !showsAny(Range.ofPartition(partition).scan(at, at))
+                && life(stream).canExpire();
     }
 
     private static long readVersion(RespReader in) throws IOException {
@@ -64,9 +98,24 @@ final class Lookup {
         return Optional.empty();
     }
 
-    /** Completes when the node shows this event. */
-    CompletableFuture<Boolean> whenShown(UUID id) {
-        return whenShown(id, System.nanoTime(), calls.patienceNanos(), 1);
+    /** Completes when the node shows these events, or when they turn out to have expired. */
+    CompletableFuture<Boolean> whenShown(Appended appended) {
+        UUID id = appended.ids().get(appended.ids().size() - 1);
+        long since = System.nanoTime();
+        return ask(id).thenCompose(event ->
+                event.isPresent()
+                        ? CompletableFuture.completedFuture(true)
+                        : haveExpired(appended)
+                                .thenCompose(areGone ->
+                                        areGone
+                                                ? CompletableFuture.completedFuture(true)
+                                                : whenShown(id, since, calls.patienceNanos(), 1)));
+    }
+
+    private CompletableFuture<Boolean> haveExpired(Appended appended) {
+        return Life.of(calls, appended.stream(), Append.keyOf(appended.stream()))
+                .handle((life, failure) ->
+                        failure == null && life.firstLeft() > appended.lastVersion());
     }
 
     private CompletableFuture<Boolean> whenShown(

@@ -41,7 +41,8 @@ public final class SierraClient implements AutoCloseable {
                     "EPREAD");
 
     /** Commands that have another effect when they are repeated, unless they have an id. */
-    private static final Set<String> WITH_ID = Set.of("EAPPEND", "EMAPPEND", "EERASE");
+    private static final Set<String> WITH_ID =
+            Set.of("EAPPEND", "EMAPPEND", "EERASE", "ETRIM", "XTRIM");
 
     private final List<NodeAddress> nodes;
     private final Connector connector;
@@ -136,6 +137,48 @@ public final class SierraClient implements AutoCloseable {
         return Erasing.isDone(calls, stream)
                 && (!Snapshots.arePossible(stream)
                         || Erasing.isDone(calls, stream + Snapshots.SUFFIX));
+    }
+
+    /**
+     * Takes all but the newest events out of a stream, for good. Its versions go on. A command
+     * handler needs a snapshot that covers the events that go.
+     *
+     * @param keep number of events that stay
+     * @throws RefusedException if a right is missing
+     */
+    public Trimmed trim(String stream, long keep) {
+        return trim(stream, Trimming.newId(), "KEEP", notNegative("keep", keep));
+    }
+
+    /**
+     * The same for the events before a version.
+     *
+     * @param version first one that stays
+     */
+    public Trimmed trimBefore(String stream, long version) {
+        return trim(stream, Trimming.newId(), "BEFORE", notNegative("version", version));
+    }
+
+    /**
+     * Takes all events out of a stream, and its snapshots, for good. The name can be used again:
+     * command handlers begin with an empty state, and versions go on.
+     *
+     * @param id of the request: if it is repeated, later events stay
+     * @throws RefusedException if a right is missing
+     */
+    public Trimmed trimAll(String stream, CommandId id) {
+        return trim(stream, id, "ALL");
+    }
+
+    private Trimmed trim(String stream, CommandId id, Object... extent) {
+        return Calls.await(new Trimming(calls, stream, Append.keyOf(stream)).start(id, extent));
+    }
+
+    private static long notNegative(String name, long number) {
+        if (number < 0) {
+            throw new IllegalArgumentException(name + " is 0 or more, not " + number);
+        }
+        return number;
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.sierra.client;
 
-import io.sierra.client.CommandHandler.Known;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -24,6 +23,12 @@ final class Snapshots<S> {
     private static final String STREAM_VERSION = "stream_version";
     private static final String FIELDS = "fields";
     private static final int LANES = 16;
+
+    /** Old snapshots that are trimmed together. */
+    private static final int TRIMMED_TOGETHER = 8;
+
+    /** Snapshots that are looked through if nothing else can stand for expired events. */
+    private static final int MAX_SEARCHED = 32;
 
     private final Calls calls;
     private final Codec codec;
@@ -59,6 +64,15 @@ final class Snapshots<S> {
 
     /** The newest snapshot, if it is of such a state. */
     @Nullable Known<S> newest(String stream) {
+        return find(stream, /* searched= */ 1, /* leastVersion= */ -1);
+    }
+
+    /** A snapshot of this version or a later one; other programs may have stored newer ones. */
+    @Nullable Known<S> covering(String stream, long leastVersion) {
+        return find(stream, MAX_SEARCHED, leastVersion);
+    }
+
+    private @Nullable Known<S> find(String stream, int searched, long leastVersion) {
         if (!arePossible(stream)) {
             return null;
         }
@@ -66,12 +80,18 @@ final class Snapshots<S> {
         for (Recorded<RawEvent> stored :
                 new EventQuery<>(calls, EventTypes.raw(), Range.ofStream(stream + SUFFIX, key))
                         .backwards()
-                        .limit(1)) {
+                        .limit(searched)) {
             Map<String, String> metadata = stored.metadata().entries();
             String position = metadata.get(STREAM_VERSION);
-            if (position != null && version.equals(metadata.get(Metadata.EVENT_VERSION))) {
-                return read(
-                        stored.event().payload(), metadata.get(FIELDS), Long.parseLong(position));
+            Known<S> known =
+                    position != null && version.equals(metadata.get(Metadata.EVENT_VERSION))
+                            ? read(
+                                    stored.event().payload(),
+                                    metadata.get(FIELDS),
+                                    Long.parseLong(position))
+                            : null;
+            if (known != null && known.version() >= leastVersion) {
+                return known;
             }
         }
         return null;
@@ -133,6 +153,8 @@ final class Snapshots<S> {
                         .with(FIELDS, fields)
                         .with(STREAM_VERSION, Long.toString(known.version()))
                         .toBytes());
-        var unused = calls.call(append.toCall());
+        long stored = calls.call(append.toCall()).versions().get(0);
+        new Trimming(calls, stream + SUFFIX, Append.keyOf(stream))
+                .keepNewest(stored, TRIMMED_TOGETHER);
     }
 }

@@ -34,6 +34,9 @@ final class StreamStore implements ProcessorStore {
 
     private static final int ATTEMPTS = 100;
 
+    /** Old states that are trimmed together: those of five busy minutes. */
+    private static final int TRIMMED_TOGETHER = 32;
+
     private final TypedEvents<RawEvent> events;
     private final String stream;
     private final long saveNanos;
@@ -171,6 +174,7 @@ final class StreamStore implements ProcessorStore {
                 version < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(version);
         RawEvent state = new RawEvent(NAME, text.toString().getBytes(UTF_8));
         version = events.append(stream, expected, state).lastVersion();
+        events.trimming(stream).keepNewest(version, TRIMMED_TOGETHER);
         properties = next;
         storedPositions = lines.positions();
         unsaved.clear();

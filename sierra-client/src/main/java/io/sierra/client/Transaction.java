@@ -100,6 +100,12 @@ public final class Transaction<E> {
         return this;
     }
 
+    /** Drops the conditions; the events keep their ids. */
+    Transaction<E> withoutChecks() {
+        append = complete().withoutChecks();
+        return this;
+    }
+
     private Append appendTo(String stream) {
         StreamId id = StreamId.of(stream);
         PartitionKey ofStream = KeyRule.TAG.keyOf(id);
@@ -134,22 +140,39 @@ public final class Transaction<E> {
             return calls.call(complete.toCall());
         } catch (IdConflictException e) {
             return new Lookup(calls).firstAnswerTo(complete, types, e);
+        } catch (ConflictException e) {
+            Append renumbered = complete.renumbered(e);
+            if (renumbered == null) {
+                throw e;
+            }
+            return store(renumbered);
         }
     }
 
     /** Stores the events; the answer describes the last one. */
     public CompletableFuture<Appended> commitAsync() {
-        Append complete = complete();
+        return storeAsync(complete());
+    }
+
+    private CompletableFuture<Appended> storeAsync(Append complete) {
         CompletableFuture<Appended> answer = calls.startAsync(complete.toCall(), complete::last);
-        return !mayBeRepeated
-                ? answer
-                : answer.exceptionallyCompose(failure ->
-                        failure instanceof IdConflictException conflict
-                                ? CompletableFuture.supplyAsync(() ->
-                                        complete.last(
-                                                new Lookup(calls)
-                                                        .firstAnswerTo(complete, types, conflict)))
-                                : CompletableFuture.failedFuture(failure));
+        return mayBeRepeated || complete.writes().size() > 1
+                ? answer.exceptionallyCompose(failure -> after(failure, complete))
+                : answer;
+    }
+
+    private CompletableFuture<Appended> after(Throwable failure, Append complete) {
+        if (mayBeRepeated && failure instanceof IdConflictException conflict) {
+            return CompletableFuture.supplyAsync(() ->
+                    complete.last(new Lookup(calls).firstAnswerTo(complete, types, conflict)));
+        }
+        Append renumbered =
+                failure instanceof ConflictException conflict
+                        ? complete.renumbered(conflict)
+                        : null;
+        return renumbered == null
+                ? CompletableFuture.failedFuture(failure)
+                : storeAsync(renumbered);
     }
 
     private Append complete() {

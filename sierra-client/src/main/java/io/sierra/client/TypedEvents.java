@@ -135,6 +135,10 @@ public final class TypedEvents<E> {
         return new CommandHandler<>(this, calls, decider);
     }
 
+    Trimming trimming(String stream) {
+        return new Trimming(calls, stream, Append.keyOf(stream));
+    }
+
     EventTypes<E> types() {
         return types;
     }

@@ -479,11 +479,11 @@ abstract class Worker<E> {
             return false;
         }
         try {
-            StoredEvent event =
-                    lookup.find(entry.id())
-                            .orElseThrow(
-                                    () -> new IllegalStateException("no node shows the event"));
-            if (!types.shows(event)) {
+            StoredEvent event = lookup.find(entry.id()).orElse(null);
+            if (event == null && !lookup.hasExpired(stream, entry.partition(), entry.sequence())) {
+                throw new IllegalStateException("no node shows the event");
+            }
+            if (event == null || !types.shows(event)) {
                 removeParked(entry);
             } else if (knows(event)) {
                 handleParked(work, entry, read(event));

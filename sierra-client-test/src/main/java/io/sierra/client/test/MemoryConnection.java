@@ -97,6 +97,7 @@ final class MemoryConnection {
                 append.answer(store.append(append.key(), List.of(), append.events()), out);
             }
             case "EERASE" -> erase(words, out);
+            case "ETRIM" -> trim(words, out);
             case "EERASED" -> {
                 String stream = words.hasNext() ? words.next("stream") : null;
                 long waiting = store.ask(() -> store.waitingErasures(stream));
@@ -169,6 +170,50 @@ final class MemoryConnection {
         String stream = words.next("stream id");
         long first = words.skipIf("-") ? 0 : words.number("first version (- or number)");
         long last = words.skipIf("+") ? Long.MAX_VALUE : words.number("last version (+ or number)");
+        order(stream, words, out, (key, id) -> store.erase(stream, key, first, last, id));
+    }
+
+    /** {@code ETRIM stream KEEP n|BEFORE version|ALL [PARTITION_KEY uuid] [EVENT_ID uuid]}. */
+    private void trim(Words words, RespWriter out) throws Refusal {
+        String stream = words.next("stream id");
+        if (words.skipIf("ALL")) {
+            order(
+                    stream,
+                    words,
+                    out,
+                    (key, id) -> store.trim(stream, key, Long.MAX_VALUE, /* isAll= */ true, id));
+        } else if (words.skipIf("BEFORE")) {
+            long version = words.number("version after BEFORE");
+            order(
+                    stream,
+                    words,
+                    out,
+                    (key, id) -> store.trim(stream, key, version, /* isAll= */ false, id));
+        } else if (words.skipIf("KEEP")) {
+            long keep = words.number("number after KEEP");
+            order(
+                    stream,
+                    words,
+                    out,
+                    (key, id) ->
+                            store.trim(
+                                    stream,
+                                    key,
+                                    store.log(stream, key).end() - keep,
+                                    /* isAll= */ false,
+                                    id));
+        } else {
+            throw words.unexpected("KEEP, BEFORE or ALL");
+        }
+    }
+
+    /** Carries out an order on the store's thread; null if there is nothing to do. */
+    private interface Order {
+        @Nullable MemoryErasure give(PartitionKey key, UUID id) throws Refusal;
+    }
+
+    /** Takes the options of an order, gives it, and writes the reply. */
+    private void order(String stream, Words words, RespWriter out, Order order) throws Refusal {
         PartitionKey named = words.skipIf("PARTITION_KEY") ? words.key() : null;
         UUID id = words.skipIf("EVENT_ID") ? words.uuid("event id") : UUID.randomUUID();
         words.requireEnd();
@@ -177,7 +222,8 @@ final class MemoryConnection {
             throw new Refusal("INVALIDARG stream " + stream + " is the server's own");
         }
         MemoryErasure erasure =
-                store.ask(() -> Optional.ofNullable(store.erase(stream, key, first, last, id)))
+                store.ask(() -> Optional.ofNullable(order.give(key, id)))
+                        .filter(given -> given.firstVersion() <= given.lastVersion())
                         .orElse(null);
         out.map(erasure == null ? 2 : 7).simple("stream_id").bulk(stream);
         if (erasure == null) {

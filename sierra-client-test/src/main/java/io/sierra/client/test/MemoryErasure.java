@@ -2,18 +2,21 @@ package io.sierra.client.test;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.protocol.id.PartitionKey;
+import java.util.List;
 import java.util.Set;
 
 /**
- * An order to erase events, which is an event itself.
+ * An order to erase or to trim events, which is an event itself.
  *
- * @param stream whose events are erased
+ * @param stream whose events are concerned
  * @param firstVersion inclusive
  * @param lastVersion inclusive
  */
 record MemoryErasure(String stream, long firstVersion, long lastVersion, MemoryEvent order) {
     static final String STREAM = "$erased";
     static final String EVENT_NAME = "StreamErased";
+    static final String TRIM_NAME = "StreamTrimmed";
 
     /** Streams that nobody can erase. */
     static final Set<String> OWN_STREAMS = Set.of(STREAM, "$users");
@@ -23,19 +26,56 @@ record MemoryErasure(String stream, long firstVersion, long lastVersion, MemoryE
 
     /** Text of the order to erase the events between two of a stream. */
     static byte[] payload(MemoryEvent first, MemoryEvent last) {
-        String stream = first.stream().replace("\\", "\\\\").replace("\"", "\\\"");
-        String text =
-                """
-                {"stream":"%s","partition_key":"%s","first_version":%d,"last_version":%d,\
-                "first_sequence":%d,"last_sequence":%d,"user":"default"}\
-                """
-                        .formatted(
-                                stream,
-                                first.key(),
-                                first.version(),
-                                last.version(),
-                                first.sequence(),
-                                last.sequence());
-        return text.getBytes(UTF_8);
+        return text(
+                first.stream(),
+                first.key(),
+                first.version(),
+                last.version(),
+                first.sequence(),
+                last.sequence(),
+                "");
+    }
+
+    /**
+     * Text of the order to trim a stream.
+     *
+     * @param events that go, maybe none
+     * @param endVersion behind them
+     * @param watermark of the partition
+     */
+    static byte[] trimPayload(
+            String stream,
+            PartitionKey key,
+            List<MemoryEvent> events,
+            long endVersion,
+            long watermark,
+            boolean isAll,
+            boolean hasSnapshots) {
+        return text(
+                stream,
+                key,
+                endVersion - events.size(),
+                endVersion - 1,
+                events.isEmpty() ? watermark : events.get(0).sequence(),
+                events.isEmpty() ? watermark - 1 : events.get(events.size() - 1).sequence(),
+                ",\"all\":" + isAll + (hasSnapshots ? ",\"snapshots_end\":" + watermark : ""));
+    }
+
+    private static byte[] text(
+            String stream,
+            PartitionKey key,
+            long firstVersion,
+            long lastVersion,
+            long firstSequence,
+            long lastSequence,
+            String more) {
+        String quoted = stream.replace("\\", "\\\\").replace("\"", "\\\"");
+        return """
+        {"stream":"%s","partition_key":"%s","first_version":%d,"last_version":%d,\
+        "first_sequence":%d,"last_sequence":%d%s,"user":"default"}\
+        """
+                .formatted(
+                        quoted, key, firstVersion, lastVersion, firstSequence, lastSequence, more)
+                .getBytes(UTF_8);
     }
 }

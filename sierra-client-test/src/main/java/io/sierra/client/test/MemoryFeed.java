@@ -211,10 +211,14 @@ final class MemoryFeed {
         return new Step(pushes, hasMoved, store.news());
     }
 
+    /** Moves a position past what has expired; returns the event there, if there is one yet. */
     private @Nullable MemoryEvent at(int index) {
-        return stream == null || key == null
-                ? store.at(partitions[index], next[index])
-                : store.at(stream, key, next[0]);
+        MemoryLog log =
+                stream == null || key == null
+                        ? store.partition(partitions[index])
+                        : store.log(stream, key);
+        next[index] = log.firstFrom(next[index]);
+        return log.at(next[index]);
     }
 
     private boolean hasRoom() {

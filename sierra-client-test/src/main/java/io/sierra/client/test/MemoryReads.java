@@ -49,7 +49,7 @@ final class MemoryReads {
             case "ESCAN" -> {
                 String stream = words.next("stream id");
                 MemoryScan scan = new MemoryScan(words, /* ofStream= */ true);
-                scan.answer(store.stream(stream, MemoryStore.keyOf(stream, scan.key())), out);
+                scan.answer(store.log(stream, MemoryStore.keyOf(stream, scan.key())), out);
             }
             case "EPSCAN" -> {
                 int partition = words.partition();
@@ -62,6 +62,7 @@ final class MemoryReads {
                 words.requireEnd();
                 last(store.lastVersion(stream, MemoryStore.keyOf(stream, named)), out);
             }
+            case "ESLIFE" -> life(words, out);
             case "EPSEQ" -> last(store.lastSequence(words.partition()), out);
             case "ECOUNT" -> count(words, out);
             case "ESTREAMS" -> list(words, out);
@@ -70,6 +71,18 @@ final class MemoryReads {
             case "XREVRANGE" -> entries(words, /* isBackwards= */ true, out);
             default -> throw new Refusal("ERR the store in memory does not know " + command);
         }
+    }
+
+    /** {@code ESLIFE stream [PARTITION_KEY uuid]}. */
+    private void life(Words words, RespWriter out) throws Refusal {
+        String stream = words.next("stream id");
+        PartitionKey named = words.skipIf("PARTITION_KEY") ? words.key() : null;
+        words.requireEnd();
+        MemoryLog log = store.log(stream, MemoryStore.keyOf(stream, named));
+        out.map(4).simple("begins").number(log.lifeStart());
+        last(log.isEmpty() ? -1 : log.firstFrom(0), out.simple("first_version"));
+        last(log.end() - 1, out.simple("last_version"));
+        out.simple("can_expire").bool(store.canExpire());
     }
 
     private static void last(long last, RespWriter out) {

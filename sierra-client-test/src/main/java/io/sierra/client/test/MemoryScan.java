@@ -98,7 +98,7 @@ final class MemoryScan {
      *
      * @param events all of the stream or partition
      */
-    void answer(List<MemoryEvent> events, RespWriter out) {
+    void answer(MemoryLog events, RespWriter out) {
         List<MemoryEvent> page = new ArrayList<>();
         long next = read(events, page);
         out.map(isSelective ? 3 : 2).simple("has_more").bool(next != NO_MORE);
@@ -115,28 +115,29 @@ final class MemoryScan {
     }
 
     /** Fills the page; returns the number at which the range goes on, or {@link #NO_MORE}. */
-    private long read(List<MemoryEvent> events, List<MemoryEvent> page) {
+    private long read(MemoryLog events, List<MemoryEvent> page) {
         boolean looksAhead = ofStream && !isSelective;
-        long newest = ofStream && !isBackwards ? last : Math.min(last, events.size() - 1L);
+        long newest = ofStream && !isBackwards ? last : Math.min(last, events.end() - 1);
         long lookedAt = 0;
-        long number = isBackwards ? newest : first;
+        long number = isBackwards ? events.lastUpTo(newest) : events.firstFrom(first);
         while (first <= number && number <= newest) {
             boolean isFull = page.size() >= count;
             if ((isFull && !looksAhead) || (isSelective && lookedAt == MAX_LOOKED_AT)) {
                 return number;
             }
-            if (number >= events.size()) {
+            MemoryEvent event = events.at(number);
+            if (event == null) {
                 return NO_MORE;
             }
             if (isFull) {
                 return number;
             }
-            MemoryEvent event = events.get((int) number);
+
             if (isSelected(event)) {
                 page.add(event);
             }
             lookedAt++;
-            number += isBackwards ? -1 : 1;
+            number = isBackwards ? events.lastUpTo(number - 1) : events.firstFrom(number + 1);
         }
         return NO_MORE;
     }

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -32,8 +31,8 @@ class MemoryStore {
     /** Time until erased contents count as gone from files. A server takes an hour. */
     private static final long ERASE_MILLIS = 1_000;
 
-    private final List<List<MemoryEvent>> partitions = new ArrayList<>();
-    private final Map<StreamKey, List<MemoryEvent>> streams = new HashMap<>();
+    private final List<MemoryLog> partitions = new ArrayList<>();
+    private final Map<StreamKey, MemoryLog> streams = new HashMap<>();
 
     /** Keys of streams. Within a partition a stream has that of its first event. */
     private final Map<Place<String>, PartitionKey> keys = new HashMap<>();
@@ -47,6 +46,9 @@ class MemoryStore {
                     0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), MemoryStore::newThread);
 
     private CompletableFuture<Void> news = new CompletableFuture<>();
+
+    /** Whether a stream was ever trimmed. */
+    private boolean canExpire;
 
     /** Work for the owner. */
     @FunctionalInterface
@@ -89,7 +91,7 @@ class MemoryStore {
 
     MemoryStore() {
         for (int i = 0; i < PARTITIONS; i++) {
-            partitions.add(new ArrayList<>());
+            partitions.add(new MemoryLog());
         }
     }
 
@@ -166,7 +168,8 @@ class MemoryStore {
             throw conflict(known.get(0));
         }
         for (Check check : checks) {
-            requireVersion(key, check.stream(), check.expected(), lastVersion(check.stream(), key));
+            MemoryLog log = log(check.stream(), key);
+            requireVersion(key, check.stream(), check.expected(), log.end() - 1, log.isEmpty());
         }
         requireKey(key, events);
         requireVersions(key, events);
@@ -200,17 +203,26 @@ class MemoryStore {
     private void requireVersions(PartitionKey key, List<NewEvent> events) throws Refusal {
         Map<String, Long> versions = new HashMap<>();
         for (NewEvent event : events) {
-            long version =
-                    versions.computeIfAbsent(event.stream(), stream -> lastVersion(stream, key));
-            requireVersion(key, event.stream(), event.expected(), version);
+            MemoryLog log = log(event.stream(), key);
+            long version = versions.getOrDefault(event.stream(), log.end() - 1);
+            boolean isEmpty = log.isEmpty() && version < log.end();
+            requireVersion(key, event.stream(), event.expected(), version, isEmpty);
             versions.put(event.stream(), version + 1);
         }
     }
 
     private static void requireVersion(
-            PartitionKey key, String stream, ExpectedVersion expected, long version)
+            PartitionKey key,
+            String stream,
+            ExpectedVersion expected,
+            long version,
+            boolean isEmpty)
             throws Refusal {
-        CurrentVersion current = new CurrentVersion(version);
+        // The last number that was given stays right for a stream whose events have expired.
+        CurrentVersion current =
+                isEmpty && !expected.equals(ExpectedVersion.at(version))
+                        ? CurrentVersion.EMPTY
+                        : new CurrentVersion(version);
         if (!expected.isMetBy(current)) {
             throw new Refusal(
                     "WRONGVER current stream version is %s but expected %s for partition key %s and stream id %s"
@@ -220,27 +232,26 @@ class MemoryStore {
 
     private MemoryEvent store(PartitionKey key, NewEvent event, UUID transaction, long now) {
         int partition = partitionOf(key);
-        List<MemoryEvent> stream =
+        MemoryLog stream =
                 streams.computeIfAbsent(
-                        new StreamKey(event.stream(), key), unused -> new ArrayList<>());
+                        new StreamKey(event.stream(), key), unused -> new MemoryLog());
         MemoryEvent stored =
                 new MemoryEvent(
                         event.id(),
                         key,
                         partition,
                         transaction,
-                        partitions.get(partition).size(),
-                        stream.size(),
+                        partitions.get(partition).end(),
+                        stream.end(),
                         event.timestampMillis() == NewEvent.NOW ? now : event.timestampMillis(),
                         event.stream(),
                         event.name(),
                         event.metadata(),
                         event.payload(),
                         /* formerName= */ null);
-        stream.add(stored);
-        partitions.get(partition).add(stored);
+        put(stored);
         keys.put(new Place<>(partition, stored.stream()), key);
-        byId.put(new Place<>(partition, stored.id()), stored);
+
         return stored;
     }
 
@@ -252,16 +263,13 @@ class MemoryStore {
     @Nullable MemoryErasure erase(
             String stream, PartitionKey key, long firstVersion, long lastVersion, UUID id)
             throws Refusal {
-        MemoryErasure earlier = erasures.get(id);
-        if (earlier != null && earlier.stream().equals(stream)) {
+        MemoryErasure earlier = earlier(id, stream, MemoryErasure.EVENT_NAME);
+        if (earlier != null) {
             return earlier;
         }
-        if (find(id) != null) {
-            throw new Refusal("IDCONFLICT event " + id + " already exists and is another one");
-        }
         List<MemoryEvent> all = stream(stream, key);
-        boolean hasPositions = !all.isEmpty() && all.get(all.size() - 1).hasPositions();
-        long end = hasPositions ? all.size() - 1L : all.size();
+        boolean hasPositions = hasPositions(all);
+        long end = log(stream, key).end() - (hasPositions ? 1 : 0);
         if (hasPositions && firstVersion == end && lastVersion >= end) {
             throw new Refusal(
                     "INVALIDARG event %d of stream %s has its latest positions and stays; those before it can be erased"
@@ -277,32 +285,110 @@ class MemoryStore {
         if (events.isEmpty()) {
             return null;
         }
-        events.forEach(event -> replace(event.erased()));
+        events.forEach(event -> put(event.erased()));
         MemoryEvent first = events.get(0);
         MemoryEvent last = events.get(events.size() - 1);
+        MemoryEvent order =
+                storeOrder(key, id, MemoryErasure.EVENT_NAME, MemoryErasure.payload(first, last));
+        return note(new MemoryErasure(stream, first.version(), last.version(), order));
+    }
+
+    /**
+     * Takes the events before a version out of a stream. The same id gets the first answer.
+     *
+     * @param isAll whether its life ends, and its snapshots go too
+     * @return null if there is nothing to do
+     */
+    @Nullable MemoryErasure trim(
+            String stream, PartitionKey key, long beforeVersion, boolean isAll, UUID id)
+            throws Refusal {
+        MemoryErasure earlier = earlier(id, stream, MemoryErasure.TRIM_NAME);
+        if (earlier != null) {
+            return earlier;
+        }
+        MemoryLog log = log(stream, key);
+        boolean hasPositions = hasPositions(log.events());
+        if (hasPositions && isAll) {
+            throw new Refusal(
+                    "INVALIDARG event %d of stream %s has its latest positions and stays; KEEP 1 trims those before it"
+                            .formatted(log.end() - 1, stream));
+        }
+        long end = Math.min(beforeVersion, log.end() - (hasPositions ? 1 : 0));
+        List<MemoryEvent> events =
+                log.events().stream().filter(event -> event.version() < end).toList();
+        List<MemoryEvent> snapshots = isAll ? stream(stream + "~", key) : List.of();
+        if (events.isEmpty() && snapshots.isEmpty() && (!isAll || log.lifeStart() == end)) {
+            return null;
+        }
+        events.forEach(this::remove);
+        snapshots.forEach(this::remove);
+        if (isAll) {
+            log.endLife();
+        }
+        canExpire = true;
+        long watermark = partitions.get(partitionOf(key)).end();
+        byte[] payload =
+                MemoryErasure.trimPayload(
+                        stream, key, events, end, watermark, isAll, !snapshots.isEmpty());
+        MemoryEvent order = storeOrder(key, id, MemoryErasure.TRIM_NAME, payload);
+        return note(new MemoryErasure(stream, end - events.size(), end - 1, order));
+    }
+
+    boolean canExpire() {
+        return canExpire;
+    }
+
+    private static boolean hasPositions(List<MemoryEvent> stream) {
+        return !stream.isEmpty() && stream.get(stream.size() - 1).hasPositions();
+    }
+
+    /** The order with this id; null if the id is new. */
+    private @Nullable MemoryErasure earlier(UUID id, String stream, String eventName)
+            throws Refusal {
+        MemoryErasure earlier = erasures.get(id);
+        if (earlier != null
+                && earlier.stream().equals(stream)
+                && earlier.order().name().equals(eventName)) {
+            return earlier;
+        }
+        if (find(id) != null) {
+            throw new Refusal("IDCONFLICT event " + id + " already exists and is another one");
+        }
+        return null;
+    }
+
+    private MemoryEvent storeOrder(PartitionKey key, UUID id, String eventName, byte[] payload) {
         NewEvent order =
                 new NewEvent(
                         MemoryErasure.STREAM,
-                        MemoryErasure.EVENT_NAME,
+                        eventName,
                         id,
                         ExpectedVersion.any(),
                         NewEvent.NOW,
-                        MemoryErasure.payload(first, last),
+                        payload,
                         new byte[0]);
-        PartitionKey keyOfOrders = OwnStreams.keyOfOrders(first.partition());
-        MemoryEvent stored =
-                store(keyOfOrders, order, UUID.randomUUID(), System.currentTimeMillis());
-        MemoryErasure erasure = new MemoryErasure(stream, first.version(), last.version(), stored);
-        erasures.put(id, erasure);
+        PartitionKey keyOfOrders = OwnStreams.keyOfOrders(partitionOf(key));
+        return store(keyOfOrders, order, UUID.randomUUID(), System.currentTimeMillis());
+    }
+
+    private MemoryErasure note(MemoryErasure erasure) {
+        erasures.put(erasure.order().id(), erasure);
         announceNews();
         return erasure;
     }
 
-    private void replace(MemoryEvent event) {
-        partitions.get(event.partition()).set((int) event.sequence(), event);
-        List<MemoryEvent> stream = streams.get(new StreamKey(event.stream(), event.key()));
-        Objects.requireNonNull(stream).set((int) event.version(), event);
+    private void put(MemoryEvent event) {
+        partitions.get(event.partition()).put(event.sequence(), event);
+        log(event.stream(), event.key()).put(event.version(), event);
         byId.put(new Place<>(event.partition(), event.id()), event);
+    }
+
+    /**
+     * Takes an event away. A repetition of its append is still known, as for an hour by a server.
+     */
+    private void remove(MemoryEvent event) {
+        partitions.get(event.partition()).remove(event.sequence());
+        log(event.stream(), event.key()).remove(event.version());
     }
 
     /**
@@ -318,25 +404,25 @@ class MemoryStore {
                 .count();
     }
 
-    /** Version of a stream's last event, or -1. */
+    /** The last version that a stream was given, or -1. */
     long lastVersion(String stream, PartitionKey key) {
-        return stream(stream, key).size() - 1L;
+        return log(stream, key).end() - 1;
     }
 
     /** Sequence of a partition's last event, or -1. */
     long lastSequence(int partition) {
-        return partitions.get(partition).size() - 1L;
+        return partitions.get(partition).end() - 1;
     }
 
-    List<MemoryEvent> partition(int partition) {
-        return List.copyOf(partitions.get(partition));
+    MemoryLog partition(int partition) {
+        return partitions.get(partition);
     }
 
     /** Streams by the beginning of their names, each with its events. */
     List<List<MemoryEvent>> streams(String prefix) {
         return streams.values().stream()
-                .filter(stream -> stream.get(0).stream().startsWith(prefix))
-                .map(List::copyOf)
+                .map(MemoryLog::events)
+                .filter(stream -> !stream.isEmpty() && stream.get(0).stream().startsWith(prefix))
                 .toList();
     }
 
@@ -345,25 +431,19 @@ class MemoryStore {
         int named = EventId.of(id).hash() % PARTITIONS;
         return IntStream.range(0, PARTITIONS)
                 .mapToObj(i -> byId.get(new Place<>((named + i) % PARTITIONS, id)))
-                .filter(Objects::nonNull)
+                .filter(event ->
+                        event != null && partition(event.partition()).at(event.sequence()) != null)
                 .findFirst()
                 .orElse(null);
     }
 
     List<MemoryEvent> stream(String stream, PartitionKey key) {
-        return List.copyOf(streams.getOrDefault(new StreamKey(stream, key), List.of()));
+        return log(stream, key).events();
     }
 
-    /** The event at a version; null if there is none yet. */
-    @Nullable MemoryEvent at(String stream, PartitionKey key, long version) {
-        List<MemoryEvent> events = streams.getOrDefault(new StreamKey(stream, key), List.of());
-        return version < events.size() ? events.get((int) version) : null;
-    }
-
-    /** The event at a sequence; null if there is none yet. */
-    @Nullable MemoryEvent at(int partition, long sequence) {
-        List<MemoryEvent> events = partitions.get(partition);
-        return sequence < events.size() ? events.get((int) sequence) : null;
+    MemoryLog log(String stream, PartitionKey key) {
+        MemoryLog log = streams.get(new StreamKey(stream, key));
+        return log == null ? new MemoryLog() : log;
     }
 
     /** Completes when the next event is stored. */

@@ -1,0 +1,77 @@
+package io.sierra.client;
+
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.protocol.id.PartitionKey;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Trims a stream. */
+final class Trimming {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    /** Keeps the ids of orders apart from those of all else that the same command stores. */
+    private static final String ORDER = "$trimmed ";
+
+    private final Calls calls;
+    private final String stream;
+    private final PartitionKey key;
+
+    Trimming(Calls calls, String stream, PartitionKey key) {
+        this.calls = calls;
+        this.stream = stream;
+        this.key = key;
+    }
+
+    /** An id of its own for each call, so that a call that is sent again takes no later events. */
+    static CommandId newId() {
+        return new CommandId(UUID.randomUUID());
+    }
+
+    /**
+     * Gives the order.
+     *
+     * @param extent words that say what goes
+     */
+    CompletableFuture<Trimmed> start(CommandId id, Object... extent) {
+        List<Object> words = new ArrayList<>(List.of("ETRIM", stream));
+        words.addAll(List.of(extent));
+        words.addAll(List.of("PARTITION_KEY", key));
+        words.addAll(List.of("EVENT_ID", id.eventId(ORDER + stream, key.hash(), 0)));
+        return calls.start(new Call<>(RespConnection.encode(words), key.hash(), this::read));
+    }
+
+    private Trimmed read(RespReader in) throws IOException {
+        Erased went = Erasing.read(stream, in);
+        return new Trimmed(stream, went.events(), went.firstVersion(), went.lastVersion());
+    }
+
+    /**
+     * Lets the events go that a new one has made needless, in the background. That is left undone
+     * without the right, and in a store where nothing has expired yet: older releases could not
+     * open it afterwards.
+     *
+     * @param version of the new event
+     * @param batch fewest events for one order, since each one has segments written again
+     */
+    void keepNewest(long version, int batch) {
+        if (version < batch || version % batch != 0) {
+            return;
+        }
+        var unused =
+                Life.of(calls, stream, key)
+                        .thenComposeAsync(life ->
+                                life.canExpire() && version - life.firstLeft() >= batch
+                                        ? start(newId(), "BEFORE", version)
+                                        : CompletableFuture.completedFuture(null))
+                        .whenComplete((trimmed, failure) -> {
+                            if (failure != null) {
+                                LOG.log(Level.DEBUG, "{0} is not trimmed: {1}", stream, failure);
+                            }
+                        });
+    }
+}
