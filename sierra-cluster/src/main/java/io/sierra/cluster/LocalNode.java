@@ -40,6 +40,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
@@ -249,6 +250,11 @@ public final class LocalNode implements Node {
     @Override
     public EraseStatus eraseStatus() {
         return store.eraseStatus(/* streamId= */ null);
+    }
+
+    @Override
+    public Set<String> features() {
+        return store.features();
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,11 @@ public interface Node extends AutoCloseable {
     EventReader reader();
 
     Subscriptions subscriptions();
+
+    /** The {@link io.sierra.storage.Features} that its store has now. */
+    default Set<String> features() {
+        return Set.of();
+    }
 
     /** Status for operators; cheap enough to ask every second. */
     NodeStatus status();

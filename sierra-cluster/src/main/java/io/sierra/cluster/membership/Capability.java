@@ -11,6 +11,7 @@ public enum Capability {
     ERASE_STATUS(Protocol.WITH_CHECKS, "EERASED"),
     SHOW(Protocol.WITH_SHOW, "the immediate effect of EERASE and ACL SETUSER on all nodes"),
     PREFIX_COUNTS(Protocol.WITH_PREFIX_COUNTS, "quick answers to ECOUNT PREFIX"),
+    LIVES(Protocol.WITH_LIVES, "ESLIFE"),
     ENTRY_TIMES(Protocol.WITH_ENTRY_TIMES, "XADD"),
     SET_ASIDE(Protocol.WITH_SET_ASIDE, "EGROUP MAXDELIVERIES"),
     STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "groups of workers on a stream");

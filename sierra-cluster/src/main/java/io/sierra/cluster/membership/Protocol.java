@@ -20,6 +20,7 @@ import java.util.Set;
  *         nodes count the streams with a prefix on behalf of others
  *       6 the leader gives entries their times; streams have groups of workers
  *         groups of partitions set events aside
+ *         nodes tell where the life of a stream begins
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
@@ -60,6 +61,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version in which nodes tell their addresses for TLS. */
     static final int WITH_TLS_ADDRESS = 5;
+
+    /** First version in which nodes tell where the life of a stream begins. */
+    static final int WITH_LIVES = 6;
 
     /** First version in which the leader gives entries their times. */
     public static final int WITH_ENTRY_TIMES = 6;

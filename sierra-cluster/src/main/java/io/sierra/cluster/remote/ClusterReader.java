@@ -215,6 +215,21 @@ final class ClusterReader implements EventReader {
     }
 
     @Override
+    public long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
+        int partitionId = partitioning.partitionOf(partitionKey);
+        if (isNear(partitionId)) {
+            return store.lifeStart(streamId, partitionKey);
+        }
+        try {
+            Question question =
+                    new Question.LifeStart(wholeOf(partitionId), streamId, partitionKey);
+            return others().ask(question, patience).value();
+        } catch (OlderReleaseException _) {
+            return 0; // nothing is trimmed while such a node takes part
+        }
+    }
+
+    @Override
     public boolean get(EventId id, EventVisitor visitor) throws IOException {
         return get(id, ReadHint.NONE, visitor);
     }

@@ -28,6 +28,7 @@ sealed interface Question {
     int ERASURES = 10;
     int SHOW = 15;
     int COUNT_PREFIX = 16;
+    int LIFE_START = 24;
 
     /**
      * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text. They have their own
@@ -108,6 +109,19 @@ sealed interface Question {
         @Override
         public List<Part> parts() {
             return List.of(part);
+        }
+    }
+
+    /** The version at which the present life of a stream begins. */
+    record LifeStart(Part part, StreamId streamId, PartitionKey key) implements Question {
+        @Override
+        public List<Part> parts() {
+            return List.of(part);
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.LIVES;
         }
     }
 
@@ -192,6 +206,10 @@ sealed interface Question {
                 write(out.code(LAST_VERSION), asked.part);
                 out.streamId(asked.streamId).partitionKey(asked.key);
             }
+            case LifeStart asked -> {
+                write(out.code(LIFE_START), asked.part);
+                out.streamId(asked.streamId).partitionKey(asked.key);
+            }
             case FindEvent find -> write(out.code(FIND_EVENT).eventId(find.id), find.parts);
             case FindStream find ->
                     write(out.code(FIND_STREAM).streamId(find.streamId), find.parts);
@@ -259,6 +277,7 @@ sealed interface Question {
             case PARTITION_EVENTS, SEARCH_PARTITION ->
                     new PartitionEvents(part(in), range(in, code), in.number());
             case LAST_VERSION -> new LastVersion(part(in), in.streamId(), in.partitionKey());
+            case LIFE_START -> new LifeStart(part(in), in.streamId(), in.partitionKey());
             case FIND_EVENT -> {
                 EventId id = in.eventId();
                 yield new FindEvent(parts(in), id);

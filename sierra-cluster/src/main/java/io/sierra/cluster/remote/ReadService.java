@@ -272,6 +272,7 @@ final class ReadService implements AutoCloseable {
                             page(out));
             case Question.LastVersion asked ->
                     store.streamVersion(asked.streamId(), asked.key(), asked.part().end());
+            case Question.LifeStart asked -> store.lifeStart(asked.streamId(), asked.key());
             case Question.FindEvent find -> asNumber(store.get(find.id(), page(out)));
             case Question.FindStream find ->
                     asNumber(store.hasStream(find.streamId(), endsOf(find.parts())));

@@ -43,6 +43,14 @@ abstract sealed class Source permits PartitionSource, StreamSource {
     abstract boolean read(EventReader reader, EventVisitor visitor) throws IOException;
 
     /**
+     * As {@link #read}, for those who tell the position: it also moves past expired events that no
+     * other one follows.
+     */
+    boolean readToEnd(EventReader reader, EventVisitor visitor) throws IOException {
+        return read(reader, visitor); // the order is an event behind those of its partition
+    }
+
+    /**
      * As {@link #read}, for one page of the events of a selection. Unless the visitor has enough,
      * the position moves past all that was looked at.
      */

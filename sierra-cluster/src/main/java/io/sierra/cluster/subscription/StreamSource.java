@@ -111,6 +111,30 @@ final class StreamSource extends Source {
         return ownSearch != null && ownSearch.isBeforeStart(event);
     }
 
+    @Override
+    boolean readToEnd(EventReader reader, EventVisitor visitor) throws IOException {
+        long watermark = reader.watermark(partitionId());
+        boolean[] hasAny = {false};
+        EventVisitor noting =
+                event -> {
+                    hasAny[0] = true;
+                    return visitor.onEvent(event);
+                };
+        boolean hasMore =
+                reader.scanStream(
+                        streamId,
+                        partitionKey,
+                        next,
+                        Long.MAX_VALUE,
+                        Long.MAX_VALUE,
+                        watermark,
+                        noting);
+        if (!hasMore && !hasAny[0]) {
+            next = Math.max(position(), end(reader, watermark));
+        }
+        return hasMore;
+    }
+
     /** Compares the key, too: a name belongs to the key of its first event. */
     @Override
     boolean isNext(EventView event) {

@@ -499,7 +499,7 @@ public final class Subscription implements Feed {
             }
             boolean more;
             try {
-                more = source.read(reader, visitor);
+                more = source.readToEnd(reader, visitor);
             } catch (SharedThreads.InArchiveException e) {
                 sources.queue(watched);
                 full = false; // the end of this turn flushes

@@ -110,6 +110,11 @@ public final class AuthorizedReader implements EventReader {
     }
 
     @Override
+    public long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
+        return reader.lifeStart(streamId, partitionKey);
+    }
+
+    @Override
     public boolean hasStream(StreamId streamId, long[] watermarks) throws IOException {
         return reader.hasStream(streamId, watermarks);
     }

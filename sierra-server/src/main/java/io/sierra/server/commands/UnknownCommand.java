@@ -14,6 +14,7 @@ final class UnknownCommand {
 
     private static final String NO_VALUES = "there are only streams; EAPPEND appends an event";
     private static final String NO_DELETION = "events stay for ever";
+    private static final String BY_TRIM = "ETRIM <stream_id> ALL deletes a stream for good";
     private static final String NO_FLUSH =
             NO_DELETION + "; a test takes new stream ids, or a server of its own";
     private static final String ENTRIES_STAY =
@@ -41,8 +42,8 @@ final class UnknownCommand {
                     Map.entry("XGROUP", "ESUB subscribes"),
                     Map.entry("XACK", "EACK acknowledges events of ESUB"),
                     Map.entry("XTRIM", NO_DELETION),
-                    Map.entry("DEL", NO_DELETION),
-                    Map.entry("UNLINK", NO_DELETION),
+                    Map.entry("DEL", BY_TRIM),
+                    Map.entry("UNLINK", BY_TRIM),
                     Map.entry("FLUSHDB", NO_FLUSH),
                     Map.entry("FLUSHALL", NO_FLUSH),
                     Map.entry("SET", NO_VALUES),

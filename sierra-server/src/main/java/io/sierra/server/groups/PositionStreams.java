@@ -6,6 +6,7 @@ import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.util.Set;
@@ -42,6 +43,37 @@ public final class PositionStreams {
         return stream.startsWith(PROCESSOR_PREFIX);
     }
 
+    /**
+     * Version of the newest event with positions, whatever clients have appended behind it; {@link
+     * Long#MAX_VALUE} if there is none.
+     */
+    public static long lastPositions(
+            EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+            throws IOException {
+        String stream = streamId.toString();
+        long[] version = {Long.MAX_VALUE};
+        if (isOne(stream)) {
+            var _ =
+                    reader.scanStream(
+                            streamId,
+                            key,
+                            new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
+                            /* count= */ Long.MAX_VALUE,
+                            watermark,
+                            event -> !notePositions(stream, event, version));
+        }
+        return version[0];
+    }
+
+    private static boolean notePositions(String stream, EventView event, long[] version) {
+        boolean has =
+                !event.isErased() && hasPositions(stream, new String(event.storedName(), UTF_8));
+        if (has) {
+            version[0] = event.streamVersion();
+        }
+        return has;
+    }
+
     /** Version of a stream's newest event if that has positions, else {@link Long#MAX_VALUE}. */
     public static long newestPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
@@ -55,13 +87,7 @@ public final class PositionStreams {
                         new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
                         /* count= */ 1,
                         watermark,
-                        event -> {
-                            String name = new String(event.storedName(), UTF_8);
-                            if (!event.isErased() && hasPositions(stream, name)) {
-                                version[0] = event.streamVersion();
-                            }
-                            return false;
-                        });
+                        event -> notePositions(stream, event, version));
         return version[0];
     }
 }

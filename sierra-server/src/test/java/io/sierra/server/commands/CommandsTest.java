@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 
 /** The table of commands, and the reply to {@code COMMAND}. */
 class CommandsTest {
-    private static final Set<String> WRITES = Set.of("eappend", "emappend", "xadd", "eerase");
+    private static final Set<String> WRITES =
+            Set.of("eappend", "emappend", "xadd", "eerase", "etrim");
 
     private static final String UNKNOWN = "-ERR unknown command";
 

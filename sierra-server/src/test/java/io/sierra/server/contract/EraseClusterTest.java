@@ -3,6 +3,7 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** EERASE and changes of users at one node, and clients at the others. */
+/** EERASE, ETRIM and changes of users at one node, and clients at the others. */
 class EraseClusterTest {
     private static final int NODES = 3;
     private static final int ROUNDS = 30;
@@ -51,6 +52,29 @@ class EraseClusterTest {
                     assertThat(reader.callWithText("ESCAN", stream, "-", "+"))
                             .contains("$erased")
                             .doesNotContain("Main Street");
+                }
+            }
+        }
+    }
+
+    /** One of the three nodes has no copy of the partition. */
+    @Test
+    void trim_fromItsReplyOn_countsOnAllNodes() throws Exception {
+        for (int round = 0; round < 3 * NODES; round++) {
+            String stream = "trimmed-größe-" + round / NODES;
+            try (RespClient trimmer = cluster.connect(round % NODES)) {
+                trimmer.callWithText(
+                        "EAPPEND", stream, "Moved", "Main Street", "EXPECTED_VERSION", "empty");
+                assertThat(trimmer.callWithText("ETRIM", stream, "ALL")).startsWith("*14");
+            }
+            for (int node = 0; node < NODES; node++) {
+                try (RespClient reader = cluster.connect(node)) {
+                    assertThat(reader.callWithText("ESCAN", stream, "-", "+")).endsWith("*0\r\n");
+                    assertThat(reader.callWithText("EXISTS", stream)).isEqualTo(":0\r\n");
+                    Reply life = Reply.parse(reader.callWithText("ESLIFE", stream));
+                    assertThat(life.get("begins").number()).isEqualTo(round % NODES + 1);
+                    assertThat(life.get("first_version").isNull()).isTrue();
+                    assertThat(life.get("can_expire").number()).isOne();
                 }
             }
         }

@@ -127,6 +127,27 @@ public interface EventReader {
         return streamVersion(streamId, partitionKey, watermark);
     }
 
+    /** Version of the oldest event that a stream has, or -1 if it has none. */
+    default long firstVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        long[] version = {-1};
+        EventVisitor first =
+                event -> {
+                    version[0] = event.streamVersion();
+                    return false;
+                };
+        var _ =
+                scanStream(
+                        streamId,
+                        partitionKey,
+                        0,
+                        Long.MAX_VALUE,
+                        /* count= */ 1,
+                        watermark,
+                        first);
+        return version[0];
+    }
+
     /**
      * Whether there is a stream of this id with an event, whatever its partition key. Without an
      * index, this reads the log until an event of the stream turns up.

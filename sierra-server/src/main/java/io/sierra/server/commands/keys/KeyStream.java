@@ -10,6 +10,7 @@ import io.sierra.server.connection.ReadContext;
 import io.sierra.server.resp.EntryFields;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.Features;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -35,12 +36,15 @@ record KeyStream(StreamId id, PartitionKey key, long watermark, long lastVersion
         void at(EventView event);
     }
 
-    /** The stream without a partition key of its own, else the first one that has such a key. */
+    /**
+     * The stream without a partition key of its own, else the first one that has such a key. As in
+     * Redis, one that is trimmed to no entry is still there, and one that is deleted is not.
+     */
     static @Nullable KeyStream find(StreamId id, ReadContext context) throws IOException {
         EventReader reader = context.reader();
         PartitionKey key = context.node().keyRule().keyOf(id);
         long lastVersion = reader.streamVersion(id, key, context.watermark());
-        if (lastVersion >= 0) {
+        if (lastVersion >= 0 && !isDeleted(id, key, lastVersion, context)) {
             return new KeyStream(id, key, context.watermark(), lastVersion);
         }
         StreamRange range = new StreamRange(id.utf8(), NOTHING);
@@ -52,6 +56,13 @@ record KeyStream(StreamId id, PartitionKey key, long watermark, long lastVersion
             }
         }
         return null;
+    }
+
+    private static boolean isDeleted(
+            StreamId id, PartitionKey key, long lastVersion, ReadContext context)
+            throws IOException {
+        return context.node().features().contains(Features.EXPIRED)
+                && context.reader().lifeStart(id, key) > lastVersion;
     }
 
     /** Number of its events. Versions may have gaps, which only the list of streams knows. */
@@ -69,7 +80,9 @@ record KeyStream(StreamId id, PartitionKey key, long watermark, long lastVersion
             }
             return 0;
         } catch (ListIncompleteException _) {
-            return lastVersion + 1; // right for nearly all streams, and the list may take hours
+            // Right for nearly all streams, and the list may take hours.
+            long firstVersion = context.reader().firstVersion(id, key, watermark);
+            return firstVersion < 0 ? 0 : lastVersion - firstVersion + 1;
         }
     }
 

@@ -36,8 +36,10 @@ export class EraseButton {
     }
 
     async #ask() {
-        const {stream, key, first = 0, last = await this.#session.call('ESVER', stream, ...ofKey(key))} = this.#range;
-        if (last === null) {
+        const {stream, key} = this.#range;
+        const life = this.#range.last === undefined ? await this.#session.call('ESLIFE', stream, ...ofKey(key)) : null;
+        const {first = life.first_version, last = life.last_version} = this.#range;
+        if (first === null) {
             throw new Error('The stream has no events.');
         }
         const events = counted(Number(last) - first + 1, 'event');

@@ -5,6 +5,7 @@ import {EventsView} from './events-view.js';
 import {HealthView} from './health-view.js';
 import {loginForm} from './login.js';
 import {placeOf} from './place.js';
+import {RetentionView} from './retention-view.js';
 import {Session} from './session.js';
 import {StateView} from './state-view.js';
 import {StreamsView} from './streams-view.js';
@@ -16,6 +17,7 @@ const VIEWS = {
     state: ['State', StateView],
     health: ['Health', HealthView],
     consumers: ['Consumers', ConsumersView],
+    retention: ['Retention', RetentionView],
 };
 
 /** Names that views had, since addresses are kept and shared. */

@@ -6,6 +6,7 @@ import {address, changed, slip} from './place.js';
 import {text} from './resp.js';
 import {counted, time} from './text.js';
 import {TimeRange} from './time-field.js';
+import {TrimButton} from './trim-button.js';
 import {VirtualList} from './virtual-list.js';
 
 /** Events that are read at a time. */
@@ -33,11 +34,13 @@ export class Timeline {
     #range = element('p', {class: 'range'});
     #state = element('a', {}, 'State');
     #erase;
+    #trim;
 
-    /** @param onErased told when events were erased here */
+    /** @param onErased told when events were erased or trimmed here */
     constructor(session, onErased) {
         this.#session = session;
         this.#erase = new EraseButton(session, 'Erase …', onErased);
+        this.#trim = new TrimButton(session, onErased);
         this.#body = element('div', {class: 'body'},
             element('form', {submit: (event) => event.preventDefault()},
                 field('Contains', this.#find), this.#times.fields),
@@ -45,7 +48,7 @@ export class Timeline {
             element('div', {class: 'line'}, this.#said, this.#direction), this.#list.element);
         this.element = element('section', {class: 'pane timeline', tabindex: '-1', 'aria-labelledby': 'timeline-title'},
             this.#back, element('div', {class: 'line'}, this.#title,
-                element('span', {class: 'line'}, this.#state, this.#erase.element)), this.#body);
+                element('span', {class: 'line'}, this.#state, this.#erase.element, this.#trim.element)), this.#body);
     }
 
     /** Reads the events again. */
@@ -69,7 +72,9 @@ export class Timeline {
         this.#state.hidden = place.item === null;
         this.#state.href = address('state', null, {stream: place.item, key: own.key, run: 1});
         this.#title.textContent = place.item ?? '';
-        void this.#erase.offer(place.item === null ? null : {stream: place.item, key: own.key});
+        const target = place.item === null ? null : {stream: place.item, key: own.key};
+        void this.#erase.offer(target);
+        void this.#trim.offer(target);
         this.element.querySelector('.empty')?.remove();
         if (place.item === null) {
             this.element.append(emptiness('No stream chosen', element('p', {}, 'Its events appear here.')));

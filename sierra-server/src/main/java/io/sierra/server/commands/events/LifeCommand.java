@@ -1,0 +1,75 @@
+package io.sierra.server.commands.events;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.access.HiddenStreams;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ServerCommand;
+import io.sierra.server.commands.Words;
+import io.sierra.server.connection.Read;
+import io.sierra.server.connection.ReadContext;
+import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.Features;
+import io.sierra.storage.read.EventReader;
+import java.io.IOException;
+
+/**
+ * {@code ESLIFE <stream_id> [PARTITION_KEY <uuid>]}: where the present life of a stream begins, and
+ * what is left of it.
+ */
+public final class LifeCommand implements ServerCommand {
+    @Override
+    public Request parse(Words words, Client client) {
+        StreamId streamId = words.takeStreamId("stream id");
+        PartitionKey named = words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
+        PartitionKey key = words.keyOf(streamId, named);
+        words.requireEnd();
+        return new StreamLife(streamId, key);
+    }
+
+    private record StreamLife(StreamId streamId, PartitionKey key) implements Read {
+        @Override
+        public int partitionIn(Node node) {
+            return node.partitioning().partitionOf(key);
+        }
+
+        @Override
+        public Read seenBy(User user, HiddenStreams hidden) {
+            return new StreamLife(hidden.seenBy(user, streamId), key);
+        }
+
+        @Override
+        public boolean isAboutLatest() {
+            return true;
+        }
+
+        @Override
+        public boolean isPage() {
+            return false;
+        }
+
+        @Override
+        public void answer(ReadContext context, RespWriter out) throws IOException {
+            EventReader reader = context.reader();
+            long last = reader.streamVersion(streamId, key, context.watermark());
+            long first = last < 0 ? -1 : reader.firstVersion(streamId, key, context.watermark());
+            // Last, as orders count whatever the watermark is: no end of a life passes for a loss.
+            long begins = last < 0 || first == 0 ? 0 : reader.lifeStart(streamId, key);
+            if (0 <= first && first < begins) {
+                first = reader.firstVersion(streamId, key, context.watermark());
+            }
+            out.mapHeader(4);
+            out.bulk("begins");
+            out.integer(begins);
+            out.bulk("first_version");
+            VersionCommand.writeLast(first, out);
+            out.bulk("last_version");
+            VersionCommand.writeLast(Math.max(last, begins - 1), out);
+            out.bulk("can_expire");
+            out.bool(context.node().features().contains(Features.EXPIRED));
+        }
+    }
+}

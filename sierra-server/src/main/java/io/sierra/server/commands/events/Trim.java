@@ -1,0 +1,33 @@
+package io.sierra.server.commands.events;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.groups.PositionStreams;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiryOrders;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the order for the oldest events of a stream. The latest positions in it stay. */
+public record Trim(StreamOrder order, End end) implements StreamOrder.Maker {
+    /** Finds the first version that stays. May wait. */
+    public interface End {
+        long find(EventReader reader, StreamOrder order, long watermark) throws IOException;
+
+        /** The end before the newest events. */
+        static End keeping(long events) {
+            return (reader, order, watermark) ->
+                    reader.streamVersion(order.streamId(), order.key(), watermark) + 1 - events;
+        }
+    }
+
+    @Override
+    public @Nullable EraseOrder make(
+            EventReader reader, int partitionId, long watermark, String user) throws IOException {
+        StreamId streamId = order.streamId();
+        long positions = PositionStreams.lastPositions(reader, streamId, order.key(), watermark);
+        long before = Math.min(end.find(reader, order, watermark), positions);
+        return ExpiryOrders.trim(
+                reader, partitionId, streamId, order.key(), watermark, before, order.id(), user);
+    }
+}

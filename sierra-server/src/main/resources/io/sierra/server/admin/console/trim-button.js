@@ -1,0 +1,83 @@
+import {choice, element, failure, field} from './dom.js';
+import {Question, nameInput, named} from './question.js';
+import {count, counted} from './text.js';
+
+const EXTENTS = [['keep', 'all but the newest events'], ['before', 'the events before a version'], ['all', 'the whole stream']];
+
+/** Takes the oldest events out of a stream for good. Who may not do that does not see the button. */
+export class TrimButton {
+    #session;
+    #onTrimmed;
+    #target = null;
+
+    /** @param onTrimmed told when events have gone, since what the page shows of them has to go */
+    constructor(session, onTrimmed) {
+        this.#session = session;
+        this.#onTrimmed = onTrimmed;
+        this.element = element('button', {type: 'button', class: 'trim', hidden: true,
+            click: () => this.#ask().catch((problem) => this.element.after(failure(problem)))}, 'Trim …');
+    }
+
+    /** @param target {@code stream} and {@code key}; null for none */
+    async offer(target) {
+        this.#target = target;
+        this.element.hidden = true;
+        // Nothing is before version 0: the answer tells only whether the user may.
+        const may = target !== null && await this.#call('ETRIM', target, 'BEFORE', 0).then(() => true, () => false);
+        if (target === this.#target) {
+            this.element.hidden = !may;
+        }
+    }
+
+    #call(command, {stream, key}, ...words) {
+        return this.#session.call(command, stream, ...words, ...key ? ['PARTITION_KEY', key] : []);
+    }
+
+    async #ask() {
+        const target = this.#target;
+        const life = await this.#call('ESLIFE', target);
+        if (life.last_version === null || life.last_version < life.begins) {
+            throw new Error('The stream has no events.');
+        }
+        const end = Number(life.last_version) + 1;
+        const first = Number(life.first_version ?? end);
+        const show = () => {
+            const isAll = extent.value === 'all';
+            const going = before() - first;
+            const events = counted(going, 'event');
+            numberField.hidden = isAll;
+            numberField.firstChild.textContent = extent.value === 'keep' ? 'Events to keep' : 'First version to keep';
+            loss.replaceChildren(...going === 0 && !isAll ? ['Nothing goes.'] : lossOf(target.stream, first, before(), end, isAll));
+            question.show(going === 0 && !isAll ? 'Trim this stream?' : `Trim ${events} for good?`, `Trim ${events}`,
+                typed.value === target.stream && (going > 0 || isAll));
+        };
+        const extent = choice({name: 'extent', change: show}, EXTENTS, 'keep');
+        const number = element('input', {name: 'number', type: 'number', min: '0', step: '1', input: show});
+        const numberField = field('', number);
+        const typed = nameInput({name: 'stream', input: show});
+        const loss = element('p', {role: 'status'});
+        // By version, so that no more goes than the question says if the stream grows meanwhile.
+        const before = () => extent.value === 'all' ? end : !/^\d+$/.test(number.value) ? first
+            : Math.max(first, Math.min(end, extent.value === 'keep' ? end - Number(number.value) : Number(number.value)));
+        const question = new Question([field('Take away', extent), numberField, loss,
+            life.can_expire ? null : element('p', {class: 'warning'}, FIRST_TIME),
+            field('Id of the stream, to confirm', typed)], async () => {
+            await this.#call('ETRIM', target, ...extent.value === 'all' ? ['ALL'] : ['BEFORE', before()]);
+            this.#onTrimmed();
+        });
+        show();
+    }
+}
+
+/** What to know before the first event of a store expires. */
+export const FIRST_TIME = 'Upgrade all programs that write first: older Java clients would make a state of the events '
+    + 'that are left. Older servers cannot open this store afterwards.';
+
+function lossOf(stream, first, before, end, isAll) {
+    const versions = before - first === 1 ? `version ${first}` : `versions ${first} to ${before - 1}`;
+    return isAll
+        ? ['All events of ', named(stream), before > first ? `, ${versions}` : '', ', those that come until you confirm, and its '
+            + 'snapshots cannot be brought back. The name can be used again; versions go on.']
+        : ['Of ', named(stream), `, ${versions} cannot be brought back. ${count(end - before)} ${end - before === 1 ? 'stays' : 'stay'}. `
+            + 'A program that makes a state of this stream needs a snapshot that covers what goes.'];
+}

@@ -1,0 +1,170 @@
+package io.sierra.server.contract;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.ServedTest;
+import io.sierra.storage.Features;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** ETRIM and ESLIFE. */
+class TrimTest extends ServedTest<RealServer> {
+    private static final String ID = "0190a000-0000-7000-8000-000000000001";
+    private static final String KEY = StreamId.of("客户-1").defaultPartitionKey().toString();
+
+    @Override
+    protected RealServer newServer() throws IOException {
+        return new RealServer();
+    }
+
+    @BeforeEach
+    void fill() throws IOException {
+        for (int i = 0; i < 5; i++) {
+            call("EAPPEND 客户-1 Named größe TIMESTAMP " + (1000 + i));
+        }
+    }
+
+    private Reply call(String command) throws IOException {
+        return Reply.parse(client.call(new String(command.getBytes(UTF_8), ISO_8859_1).split(" ")));
+    }
+
+    /** The reply in one line, without the lengths of texts. */
+    private String line(String command) throws IOException {
+        return client.callWithText(command.split(" "))
+                .replaceAll("\\$\\d+\r\n", "")
+                .replace("\r\n", " ")
+                .strip();
+    }
+
+    private List<Long> versions(String stream) throws IOException {
+        return call("ESCAN " + stream + " - + PARTITION_KEY " + KEY).events().stream()
+                .map(event -> event.get("stream_version").number())
+                .toList();
+    }
+
+    @Test
+    void keepAndBefore_tellWhatWent() throws IOException {
+        assertThat(line("ESLIFE 客户-1"))
+                .isEqualTo("*8 begins :0 first_version :0 last_version :4 can_expire :0");
+
+        assertThat(line("ETRIM 客户-1 KEEP 3"))
+                .startsWith("*14 stream_id 客户-1 events :2 first_version :0 last_version :1 ");
+        assertThat(line("ETRIM 客户-1 BEFORE 3"))
+                .startsWith("*14 stream_id 客户-1 events :1 first_version :2 last_version :2 ");
+
+        assertThat(versions("客户-1")).containsExactly(3L, 4L);
+        assertThat(line("ESLIFE 客户-1"))
+                .isEqualTo("*8 begins :0 first_version :3 last_version :4 can_expire :1");
+        assertThat(line("ETRIM 客户-1 BEFORE 99")).contains(" events :2 ");
+        call("EAPPEND 客户-1 Named");
+        assertThat(versions("客户-1")).as("later events stay").containsExactly(5L);
+    }
+
+    @Test
+    void all_takesSnapshots_andTheNameCanBeUsedAgain() throws IOException {
+        call("EAPPEND 客户-1~ Snapshot PARTITION_KEY " + KEY);
+
+        assertThat(call("ETRIM 客户-1 ALL").get("events").number()).isEqualTo(5);
+
+        assertThat(versions("客户-1~")).isEmpty();
+        assertThat(line("ESLIFE 客户-1"))
+                .startsWith("*8 begins :5 first_version $-1 last_version :4");
+        assertThat(line("EAPPEND 客户-1 A EXPECTED_VERSION exists")).startsWith("-WRONGVER");
+        assertThat(line("EAPPEND 客户-1 A EXPECTED_VERSION empty")).contains("stream_version :5 ");
+        assertThat(line("ESLIFE 客户-1")).startsWith("*8 begins :5 first_version :5 last_version :5");
+    }
+
+    @Test
+    void all_ofAStreamWithoutEvents_endsItsLife() throws IOException {
+        call("ETRIM 客户-1 KEEP 0");
+        assertThat(line("ESLIFE 客户-1")).startsWith("*8 begins :0 first_version $-1 ");
+
+        assertThat(line("ETRIM 客户-1 ALL")).isEqualTo("*4 stream_id 客户-1 events :0");
+
+        assertThat(line("ESLIFE 客户-1")).startsWith("*8 begins :5 ");
+    }
+
+    @Test
+    void repeatedCommand_withItsId_takesNothingNewer() throws IOException {
+        Reply first = call("ETRIM 客户-1 ALL EVENT_ID " + ID);
+        call("EAPPEND 客户-1 Named");
+
+        assertThat(call("ETRIM 客户-1 ALL EVENT_ID " + ID)).isEqualTo(first);
+        assertThat(line("EERASE 客户-1 - + EVENT_ID " + ID)).startsWith("-IDCONFLICT");
+        assertThat(line("ETRIM other ALL EVENT_ID " + ID)).startsWith("-IDCONFLICT");
+        assertThat(versions("客户-1")).containsExactly(5L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"$processor-größe-1, ProcessorChanged", "$group-größe, GroupChanged"})
+    void latestPositions_stay_alsoBehindOtherEvents(String stream, String name) throws IOException {
+        for (String event : List.of(name, name, name, "Other")) {
+            server.appendUnchecked(stream, StreamId.of(stream).defaultPartitionKey(), event, "{}");
+        }
+
+        assertThat(line("ETRIM " + stream + " ALL"))
+                .startsWith(
+                        "-INVALIDARG event 2 of stream " + stream + " has its latest positions");
+        assertThat(call("ETRIM " + stream + " KEEP 0").get("last_version").number()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    ETRIM nobody ALL | *4 stream_id nobody events :0
+                    ETRIM 客户-1 KEEP 5 | *4 stream_id 客户-1 events :0
+                    ETRIM 客户-1 KEEP 18446744073709551615 | *4 stream_id 客户-1 events :0
+                    ETRIM 客户-1 BEFORE 0 | *4 stream_id 客户-1 events :0
+                    ETRIM $users ALL | -INVALIDARG stream $users is the server's own
+                    ETRIM $erased KEEP 1 | -INVALIDARG stream $erased is the server's own
+                    ETRIM 客户-1 | -INVALIDARG unexpected end of input: expected KEEP, BEFORE or ALL
+                    ETRIM 客户-1 KEEP -1 | -INVALIDARG unexpected string: expected number after KEEP
+                    ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID or end of input
+                    DEL 客户-1 | -ERR unknown command 'DEL': ETRIM <stream_id> ALL deletes a stream for good
+                    ESLIFE nobody | *8 begins :0 first_version $-1 last_version $-1 can_expire :0
+                    """)
+    void edges_leaveTheStoreAsItIs(String command, String reply) throws IOException {
+        assertThat(line(command)).isEqualTo(reply);
+        assertThat(server.node().features()).doesNotContain(Features.EXPIRED);
+    }
+
+    @Test
+    void transaction_refusesIt() throws IOException {
+        call("MULTI");
+        assertThat(line("ETRIM 客户-1 ALL")).startsWith("-");
+        call("EXEC");
+        assertThat(versions("客户-1")).hasSize(5);
+    }
+
+    @Test
+    void user_needsTheRightToErase_andThatForSnapshots() throws IOException {
+        call("EAPPEND 客户-1~ Snapshot PARTITION_KEY " + KEY);
+        call("EAPPEND hidden Named");
+        call("ACL SETUSER writer on nopass ~客户-1 +@write +@read");
+        try (RespClient writer = server.connect()) {
+            writer.call("AUTH", "writer", "any");
+            assertThat(writer.callWithText("ETRIM", "客户-1", "KEEP", "4")).startsWith("-NOPERM");
+            call("ACL SETUSER writer +@erase");
+            assertThat(writer.call("ETRIM", "hidden", "KEEP", "0")).startsWith("-NOPERM");
+            assertThat(writer.call("ESLIFE", "hidden")).isEqualTo(writer.call("ESLIFE", "nobody"));
+            assertThat(writer.callWithText("ETRIM", "客户-1", "KEEP", "4")).startsWith("*14");
+            assertThat(writer.callWithText("ETRIM", "客户-1", "ALL")).startsWith("-NOPERM");
+            call("ACL SETUSER writer ~客户-1~");
+            assertThat(writer.callWithText("ETRIM", "客户-1", "ALL")).startsWith("*14");
+            assertThat(writer.callWithText("ESLIFE", "客户-1")).contains("begins\r\n:5\r\n");
+        }
+    }
+}
