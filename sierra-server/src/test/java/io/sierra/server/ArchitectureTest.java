@@ -47,7 +47,7 @@ final class ArchitectureTest {
     private static final Map<String, Integer> MOST_LOCKS =
             Map.of(
                     "sierra-client",
-                    34,
+                    35,
                     "sierra-storage",
                     148,
                     "sierra-cluster",

@@ -34,6 +34,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -301,6 +302,19 @@ class ClientManualTest {
             System.out.println(erased.events() + " events have no contents any more");
             assertThat(orders.read("customer-9")).isEmpty();
             assertThat(client.isErasedFromFiles("customer-9")).isFalse();
+        }
+    }
+
+    @Test
+    void trim() {
+        try (SierraClient client = TestStore.open()) {
+            TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
+            orders.append("sensor-7", ExpectedVersion.empty(), Collections.nCopies(1001, PLACED));
+            orders.append("cart-3", ExpectedVersion.empty(), PLACED);
+            client.trim("sensor-7", 1000);
+            client.trimAll("cart-3", CommandId.of("request 118"));
+            assertThat(orders.read("sensor-7")).hasSize(1000);
+            assertThat(orders.read("cart-3")).isEmpty();
         }
     }
 

@@ -225,7 +225,7 @@ class KeyViewTest extends ServedTest<RealServer> {
         "XINFO STREAM s FULL COUNT, 'INVALIDARG unexpected end of input: expected number after"
                 + " COUNT'",
         "XINFO STREAM s FULL 5, 'INVALIDARG unexpected string: expected end of input'",
-        "del s, 'ERR unknown command ''DEL'': events stay for ever'",
+        "del s, 'ERR unknown command ''DEL'': ETRIM <stream_id> ALL deletes a stream'",
         "SET a b, 'ERR unknown command ''SET'': there are only streams; EAPPEND appends an event'"
     })
     void whatIsWrong_isSaid(String command, String problem) throws IOException {
