@@ -1,0 +1,91 @@
+package io.sierra.server.streams;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Reads what a {@link FieldWriter} has written. Other bytes cause an {@link
+ * IllegalArgumentException}.
+ */
+final class FieldReader {
+    private final byte[] bytes;
+    private int offset = 1;
+    private Entry last = new Entry(0, 0);
+
+    /**
+     * Begins behind the byte of the format.
+     *
+     * @throws IOException if the format is a later one: to pass over it would give other lists
+     */
+    FieldReader(byte[] bytes, int format) throws IOException {
+        if (bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) > format) {
+            throw new IOException(
+                    "groups are stored in format %d, but this release reads %d: upgrade this node"
+                            .formatted(Byte.toUnsignedInt(bytes[0]), format));
+        }
+        require(bytes.length > 0 && bytes[0] == format);
+        this.bytes = bytes;
+    }
+
+    static void require(boolean isWellFormed) {
+        if (!isWellFormed) {
+            throw new IllegalArgumentException("malformed event");
+        }
+    }
+
+    boolean atEnd() {
+        return offset == bytes.length;
+    }
+
+    long number() {
+        long bits = 0;
+        for (int shift = 0; ; shift += 7) {
+            require(shift < Long.SIZE && !atEnd());
+            byte next = bytes[offset++];
+            bits |= (next & 0x7FL) << shift;
+            if (next >= 0) {
+                return (bits >>> 1) ^ -(bits & 1);
+            }
+        }
+    }
+
+    /** Number of the things that follow, each of which has at least a byte. */
+    int count() {
+        long count = number();
+        require(count >= 0 && count <= bytes.length - offset);
+        return (int) count;
+    }
+
+    boolean flag() {
+        return number() != 0;
+    }
+
+    String name() {
+        int length = count();
+        offset += length;
+        return new String(bytes, offset - length, length, StandardCharsets.UTF_8);
+    }
+
+    Entry entry() {
+        last = new Entry(last.millis() + number(), last.version() + number(), (int) number());
+        return last;
+    }
+
+    List<Entry> entries() {
+        List<Entry> entries = new ArrayList<>();
+        for (int left = count(); left > 0; left--) {
+            entries.add(entry());
+        }
+        return entries;
+    }
+
+    Limit limit() {
+        return new Limit(number(), number());
+    }
+
+    Position position() {
+        return new Position(number(), entry(), number());
+    }
+}

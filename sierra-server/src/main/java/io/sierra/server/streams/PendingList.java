@@ -1,0 +1,146 @@
+package io.sierra.server.streams;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Pending entries of a group: by version, by consumer and by time. */
+public final class PendingList {
+    /** Most due entries that are sorted; among more, a walk by version soon finds enough. */
+    private static final int MAX_SORTED = 1000;
+
+    private static final Comparator<Pending> LONGEST_IDLE_FIRST =
+            Comparator.comparing((Pending pending) -> pending.consumer() != null)
+                    .thenComparingLong(Pending::sinceMillis)
+                    .thenComparingLong(Pending::version);
+
+    private final NavigableMap<Long, Pending> byVersion = new TreeMap<>();
+    private final NavigableMap<String, NavigableMap<Long, Pending>> byConsumer = new TreeMap<>();
+
+    /** All but those in {@link #setAside}, so that claims do not step over these. */
+    private final NavigableSet<Pending> inTurn = new TreeSet<>(LONGEST_IDLE_FIRST);
+
+    private final NavigableSet<Pending> setAside = new TreeSet<>(LONGEST_IDLE_FIRST);
+
+    /** Number of entries, those that are set aside included. */
+    public int size() {
+        return byVersion.size();
+    }
+
+    /** Number of entries that are set aside. */
+    public int setAsideCount() {
+        return setAside.size();
+    }
+
+    /** The entries by version; not to be changed. */
+    public NavigableMap<Long, Pending> all() {
+        return byVersion;
+    }
+
+    /** The entries of a consumer by version; not to be changed. */
+    public NavigableMap<Long, Pending> of(String consumer) {
+        return byConsumer.getOrDefault(consumer, Collections.emptyNavigableMap());
+    }
+
+    /** The entry with this id, both halves of it; null if it is not pending. */
+    public @Nullable Pending find(Entry entry) {
+        Pending pending = byVersion.get(entry.version());
+        return pending != null && pending.entry().millis() == entry.millis() ? pending : null;
+    }
+
+    /**
+     * The entries that may be claimed, the longest idle first.
+     *
+     * @param withSetAside whether those that are set aside count; they come first
+     */
+    Iterable<Pending> due(long nowMillis, long minIdleMillis, boolean withSetAside) {
+        Predicate<Pending> isDue = pending -> pending.isDue(nowMillis, minIdleMillis);
+        return () ->
+                Stream.concat(
+                                withSetAside
+                                        ? setAside.stream().takeWhile(isDue)
+                                        : Stream.<Pending>empty(),
+                                inTurn.stream().takeWhile(isDue))
+                        .iterator();
+    }
+
+    /** The same in the order of versions, from one on. */
+    public Iterable<Pending> dueFrom(
+            long first, long nowMillis, long minIdleMillis, boolean withSetAside) {
+        NavigableMap<Long, Pending> few = new TreeMap<>();
+        for (Pending pending : due(nowMillis, minIdleMillis, withSetAside)) {
+            few.put(pending.version(), pending);
+            if (few.size() > MAX_SORTED) {
+                return () ->
+                        byVersion.tailMap(first, true).values().stream()
+                                .filter(any ->
+                                        any.isDue(nowMillis, minIdleMillis)
+                                                && (withSetAside || !any.isSetAside()))
+                                .iterator();
+            }
+        }
+        return few.tailMap(first, true).values();
+    }
+
+    /** Time at which the first entry may be claimed; {@link Long#MAX_VALUE} if none ever may. */
+    long firstDueMillis(long minIdleMillis, boolean withSetAside) {
+        long first = firstDueMillis(inTurn, minIdleMillis);
+        return withSetAside ? Math.min(first, firstDueMillis(setAside, minIdleMillis)) : first;
+    }
+
+    private static long firstDueMillis(NavigableSet<Pending> entries, long minIdleMillis) {
+        if (entries.isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        Pending first = entries.first();
+        if (first.consumer() == null || minIdleMillis == 0) {
+            return 0;
+        }
+        return first.sinceMillis() + Math.min(minIdleMillis, Long.MAX_VALUE - first.sinceMillis());
+    }
+
+    /** Adds an entry, in place of any of its version. */
+    void put(Pending pending) {
+        Long version = pending.version();
+        unlink(byVersion.put(version, pending));
+        (pending.isSetAside() ? setAside : inTurn).add(pending);
+        if (pending.consumer() != null) {
+            byConsumer
+                    .computeIfAbsent(pending.consumer(), _ -> new TreeMap<>())
+                    .put(version, pending);
+        }
+    }
+
+    /** Removes entries; returns how many of them were pending. */
+    long removeAll(List<Entry> entries) {
+        long removed = 0;
+        for (Entry entry : entries) {
+            if (find(entry) != null) {
+                unlink(byVersion.remove(entry.version()));
+                removed++;
+            }
+        }
+        return removed;
+    }
+
+    private void unlink(@Nullable Pending old) {
+        if (old == null) {
+            return;
+        }
+        (old.isSetAside() ? setAside : inTurn).remove(old);
+        if (old.consumer() != null) {
+            NavigableMap<Long, Pending> own = of(old.consumer());
+            own.remove(old.version());
+            if (own.isEmpty()) {
+                byConsumer.remove(old.consumer());
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.sierra.server.streams;
+
+import io.sierra.server.streams.GroupRequest.Acknowledge;
+import io.sierra.server.streams.GroupRequest.AddConsumer;
+import io.sierra.server.streams.GroupRequest.AutoClaim;
+import io.sierra.server.streams.GroupRequest.Claim;
+import io.sierra.server.streams.GroupRequest.Create;
+import io.sierra.server.streams.GroupRequest.Destroy;
+import io.sierra.server.streams.GroupRequest.Drop;
+import io.sierra.server.streams.GroupRequest.ForgetConsumer;
+import io.sierra.server.streams.GroupRequest.GiveBack;
+import io.sierra.server.streams.GroupRequest.Offer;
+import io.sierra.server.streams.GroupRequest.ReadAgain;
+import io.sierra.server.streams.GroupRequest.SetPosition;
+import io.sierra.server.streams.GroupRequest.Take;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Payload of an event {@code Requests}, in the fields of {@link FieldWriter}.
+ *
+ * <pre>
+ * byte    format, {@value #FORMAT}
+ * number  millis
+ * number  maxDeliveries
+ * up to the end, for each request:
+ *   number  kind, as in {@link #write}
+ *   …       the components of its record, in their order
+ * </pre>
+ *
+ * <p>Neither these bytes nor what {@link PendingLists} makes of them may ever change. New rules
+ * need a new format, which is written only when all nodes know it.
+ *
+ * @param millis clock of the node that wrote it; {@link #IN_TRANSACTION} in a transaction
+ * @param maxDeliveries that node's limit, after which entries are set aside; 0: none
+ */
+record Requests(long millis, long maxDeliveries, List<GroupRequest> all) {
+    /** Time of an acknowledgement in a transaction, whose repetition needs the same bytes. */
+    static final long IN_TRANSACTION = 0;
+
+    private static final int FORMAT = 1;
+
+    byte[] encode() {
+        FieldWriter out = new FieldWriter(FORMAT).number(millis).number(maxDeliveries);
+        all.forEach(request -> write(request, out));
+        return out.toBytes();
+    }
+
+    private static void write(GroupRequest request, FieldWriter out) {
+        switch (request) {
+            case Create it -> begin(1, it, out).position(it.position());
+            case Destroy it -> begin(2, it, out);
+            case SetPosition it -> begin(3, it, out).position(it.position());
+            case AddConsumer it -> begin(4, it, out).name(it.consumer());
+            case ForgetConsumer it -> begin(5, it, out).name(it.consumer());
+            case Offer it ->
+                    begin(6, it, out).number(it.first()).number(it.end()).entries(it.entries());
+            case Take it ->
+                    begin(7, it, out)
+                            .name(it.consumer())
+                            .limit(it.limit())
+                            .number(it.minIdleMillis())
+                            .flag(it.needsNoAck());
+            case ReadAgain it ->
+                    begin(8, it, out).name(it.consumer()).limit(it.limit()).number(it.first());
+            case AutoClaim it ->
+                    begin(9, it, out)
+                            .name(it.consumer())
+                            .limit(it.limit())
+                            .number(it.first())
+                            .number(it.minIdleMillis())
+                            .flag(it.isDelivery());
+            case Claim it ->
+                    begin(10, it, out)
+                            .name(it.consumer())
+                            .limit(it.limit())
+                            .entries(it.entries())
+                            .number(it.minIdleMillis())
+                            .number(it.deliveredMillis())
+                            .number(it.deliveries())
+                            .flag(it.isDelivery())
+                            .position(it.atLeast());
+            case Acknowledge it -> begin(11, it, out).entries(it.entries());
+            case GiveBack it ->
+                    begin(12, it, out)
+                            .entries(it.entries())
+                            .number(it.deliveries())
+                            .flag(it.undoesDelivery());
+            case Drop it -> begin(13, it, out).entries(it.entries());
+        }
+    }
+
+    private static FieldWriter begin(int kind, GroupRequest request, FieldWriter out) {
+        return out.number(kind).name(request.group());
+    }
+
+    /**
+     * Reads a payload; null if no server has written it.
+     *
+     * @throws IOException if a later release has
+     */
+    static @Nullable Requests decode(byte[] payload) throws IOException {
+        try {
+            FieldReader in = new FieldReader(payload, FORMAT);
+            Requests requests = new Requests(in.number(), in.number(), new ArrayList<>());
+            while (!in.atEnd()) {
+                requests.all.add(read((int) in.number(), in.name(), in));
+            }
+            return requests;
+        } catch (IllegalArgumentException _) {
+            return null;
+        }
+    }
+
+    private static GroupRequest read(int kind, String group, FieldReader in) {
+        return switch (kind) {
+            case 1 -> new Create(group, in.position());
+            case 2 -> new Destroy(group);
+            case 3 -> new SetPosition(group, in.position());
+            case 4 -> new AddConsumer(group, in.name());
+            case 5 -> new ForgetConsumer(group, in.name());
+            case 6 -> new Offer(group, in.number(), in.number(), in.entries());
+            case 7 -> new Take(group, in.name(), in.limit(), in.number(), in.flag());
+            case 8 -> new ReadAgain(group, in.name(), in.limit(), in.number());
+            case 9 ->
+                    new AutoClaim(
+                            group, in.name(), in.limit(), in.number(), in.number(), in.flag());
+            case 10 ->
+                    new Claim(
+                            group,
+                            in.name(),
+                            in.limit(),
+                            in.entries(),
+                            in.number(),
+                            in.number(),
+                            in.number(),
+                            in.flag(),
+                            in.position());
+            case 11 -> new Acknowledge(group, in.entries());
+            case 12 -> new GiveBack(group, in.entries(), in.number(), in.flag());
+            case 13 -> new Drop(group, in.entries());
+            default -> throw new IllegalArgumentException("unknown request " + kind);
+        };
+    }
+}
