@@ -16,6 +16,7 @@ import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.spec.CommandTable;
+import io.sierra.server.streams.StreamGroups;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -27,8 +28,10 @@ import org.jspecify.annotations.Nullable;
 public final class SierraServer implements AutoCloseable {
     private final ClientListener listener;
     private final Groups groups;
+    private final StreamGroups streamGroups;
 
-    private SierraServer(ClientListener listener, Groups groups) {
+    private SierraServer(ClientListener listener, Groups groups, StreamGroups streamGroups) {
+        this.streamGroups = streamGroups;
         this.listener = listener;
         this.groups = groups;
     }
@@ -67,6 +70,7 @@ public final class SierraServer implements AutoCloseable {
                 ServerFacts.ofStart(port::get, options.maxConnections(), IoModel.best().name());
         InfoReport info = new InfoReport(facts, metrics, node);
         Groups groups = new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()));
+
         Commands commands = new Commands(table, options, node::keyRule, facts, info, groups);
         ClientListener listener =
                 ClientListener.start(
@@ -74,7 +78,7 @@ public final class SierraServer implements AutoCloseable {
         port.set(listener.localAddress().getPort());
         // The first INFO would hold an event loop up for a fifth of a second.
         Thread.ofPlatform().daemon().name("sierra-warm-up").start(info::warmUp);
-        return new SierraServer(listener, groups);
+        return new SierraServer(listener, groups, commands.streamGroups());
     }
 
     /** Address for clients by TLS; null if there is none. */
@@ -85,6 +89,11 @@ public final class SierraServer implements AutoCloseable {
     /** Address for clients; its port is never 0. */
     public InetSocketAddress localAddress() {
         return listener.localAddress();
+    }
+
+    /** The groups of workers on streams. */
+    public StreamGroups streamGroups() {
+        return streamGroups;
     }
 
     public FrontEndStatus status() {
@@ -104,6 +113,7 @@ public final class SierraServer implements AutoCloseable {
     @Override
     public void close() {
         listener.close();
+        streamGroups.close();
         groups.close();
     }
 }

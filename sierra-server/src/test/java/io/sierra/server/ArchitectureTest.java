@@ -53,7 +53,7 @@ final class ArchitectureTest {
                     "sierra-cluster",
                     101,
                     "sierra-server",
-                    66);
+                    67);
 
     private static final Pattern LOCK =
             Pattern.compile(

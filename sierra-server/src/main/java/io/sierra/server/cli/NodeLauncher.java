@@ -369,7 +369,8 @@ final class NodeLauncher implements ServerLauncher {
                 settings.network().keepaliveSeconds(),
                 settings.slowLog().slowerThanMicros(),
                 settings.slowLog().maxLength(),
-                settings.group().memberTimeoutMillis());
+                settings.group().memberTimeoutMillis(),
+                settings.stream().maxDeliveries());
     }
 
     static InetSocketAddress resolve(HostAndPort address) {

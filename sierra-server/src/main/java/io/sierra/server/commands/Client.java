@@ -8,6 +8,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.follow.ClientChannels;
 import io.sierra.server.commands.follow.ClientPoll;
 import io.sierra.server.commands.follow.ClientSubscriptions;
+import io.sierra.server.commands.workers.ClientCalls;
 import io.sierra.server.connection.ClientAccess;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.FrontEnd;
@@ -47,6 +48,7 @@ public final class Client implements RequestHandler {
     private final ClientSubscriptions subscriptions;
     private final ClientChannels channels;
     private final ClientPoll poll;
+    private final ClientCalls calls = new ClientCalls();
 
     /** A request that waits for earlier ones, or for the position of LATEST. */
     private @Nullable Arguments parked;
@@ -136,6 +138,11 @@ public final class Client implements RequestHandler {
     /** The read that waits for events. */
     public ClientPoll poll() {
         return poll;
+    }
+
+    /** The calls to groups of workers. */
+    public ClientCalls calls() {
+        return calls;
     }
 
     // ---- Requests
@@ -354,7 +361,7 @@ public final class Client implements RequestHandler {
 
     @Override
     public boolean isWaiting() {
-        return keepsRequest() || poll.isPending() || transaction.isRunning();
+        return keepsRequest() || poll.isPending() || calls.isWaiting() || transaction.isRunning();
     }
 
     @Override
@@ -393,6 +400,7 @@ public final class Client implements RequestHandler {
     @Override
     public void endWait() {
         poll.endWait();
+        calls.endWait(/* error= */ null);
     }
 
     @Override
@@ -407,6 +415,7 @@ public final class Client implements RequestHandler {
         return subscriptions.heldBytes()
                 + channels.heldBytes()
                 + poll.heldBytes()
+                + calls.heldBytes()
                 + transaction.heldBytes();
     }
 
@@ -414,6 +423,7 @@ public final class Client implements RequestHandler {
     public void end(@Nullable Failure reason) {
         subscriptions.endAll(reason == null ? null : ErrorReplies.of(reason));
         poll.cancel(reason);
+        calls.endWait(reason == null ? null : ErrorReplies.of(reason));
         boolean hadRequest = dropRequest();
         if (reason == null) {
             channels.clear();
@@ -427,6 +437,7 @@ public final class Client implements RequestHandler {
         boolean isBusy =
                 subscriptions.count() > 0
                         || channels.count() > 0
+                        || calls.isBusy()
                         || poll.isPending()
                         || transaction.isOpen()
                         || transaction.isRunning();

@@ -17,6 +17,7 @@ import io.sierra.server.info.ServerFacts;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
+import io.sierra.server.streams.StreamGroups;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +44,7 @@ public final class Commands implements RequestHandler.Factory {
     private final ServerFacts facts;
     private final InfoReport info;
     private final Groups groups;
+    private final StreamGroups streamGroups;
     private final Map<UUID, ClientSubscription> subscriptions = new ConcurrentHashMap<>();
     private final KnownCommand ping;
     private int seconds;
@@ -65,6 +67,7 @@ public final class Commands implements RequestHandler.Factory {
         this.facts = facts;
         this.info = info;
         this.groups = groups;
+        this.streamGroups = new StreamGroups(groups.node(), options.maxDeliveries());
         for (CommandSpec spec : table.all()) {
             CommandEntry entry = CommandEntry.of(entries.size(), spec);
             entries.add(entry);
@@ -108,6 +111,11 @@ public final class Commands implements RequestHandler.Factory {
         return groups;
     }
 
+    /** Groups of workers on streams. */
+    public StreamGroups streamGroups() {
+        return streamGroups;
+    }
+
     /** The subscriptions of all clients, by id. */
     public Map<UUID, ClientSubscription> subscriptions() {
         return subscriptions;
@@ -122,7 +130,12 @@ public final class Commands implements RequestHandler.Factory {
      * request is malformed.
      */
     public Optional<List<byte[]>> keysIn(CommandEntry command, Arguments request, Client client) {
-        CommandSpec spec = command.spec();
+        CommandSpec subcommand = command.spec().subcommandOf(request);
+        boolean hasOwnKeys =
+                subcommand != null
+                        && subcommand.firstKey() > 0
+                        && subcommand.acceptsCount(request.count());
+        CommandSpec spec = hasOwnKeys ? Objects.requireNonNull(subcommand) : command.spec();
         if (!spec.flags().contains("movablekeys")) {
             int last = spec.lastKey() < 0 ? request.count() + spec.lastKey() : spec.lastKey();
             return Optional.of(

@@ -1,11 +1,15 @@
 package io.sierra.server.commands;
 
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
 import io.sierra.server.connection.Session;
+import io.sierra.server.resp.Arguments;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +70,36 @@ public final class Transaction {
         TransactionQueue open = Objects.requireNonNull(queue);
         open.add(queued);
         client.session().queues(open.commands().size());
+    }
+
+    /**
+     * Queues a command whose event the server has made, and says so.
+     *
+     * @param append null if it has nothing to store
+     * @param answer answers it within EXEC, given what it has stored
+     */
+    public void addPrepared(
+            CommandEntry command,
+            Arguments words,
+            Command.@Nullable Append append,
+            Consumer<@Nullable Appended> answer) {
+        try {
+            add(
+                    append == null
+                            ? new QueuedCommand(
+                                    command, words, new Request.Now(() -> answer.accept(null)))
+                            : new QueuedCommand(
+                                    command, words, new Request.Append(append), answer));
+            client.reply().simple("QUEUED");
+        } catch (RefusedException e) {
+            refuse(e.text());
+        }
+    }
+
+    /** Answers a command that could not be prepared; EXEC does nothing then. */
+    public void refuse(String error) {
+        onRejected();
+        client.connection().replyError(error);
     }
 
     /** Notes a refused command. In a transaction it means that EXEC does nothing. */

@@ -1,5 +1,6 @@
 package io.sierra.server.commands;
 
+import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.EventReplies;
@@ -7,6 +8,7 @@ import io.sierra.server.resp.RespVersion;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +43,12 @@ final class TransactionReply {
         for (QueuedCommand queued : commands) {
             connection.onQueuedCommand(queued.words(), stored != null);
             CommandEntry command = queued.command();
+            Consumer<@Nullable Appended> own = queued.answer();
             switch (queued.request()) {
+                case Request.Append(var write, _) when own != null -> {
+                    Appended appended = Objects.requireNonNull(stored).next(write);
+                    client.run(command, new Request.Now(() -> own.accept(appended)), stored);
+                }
                 case Request.Append(var write, _) when write.events().isEmpty() -> {
                     connection.reply(version).simple("OK");
                     connection.onAnswered(command);

@@ -38,9 +38,6 @@ final class UnknownCommand {
     /** Hints in place of Redis's commands that write or follow data. */
     private static final Map<String, String> INSTEAD =
             Map.ofEntries(
-                    Map.entry("XREADGROUP", "ESUB subscribes"),
-                    Map.entry("XGROUP", "ESUB subscribes"),
-                    Map.entry("XACK", "EACK acknowledges events of ESUB"),
                     Map.entry("XTRIM", NO_DELETION),
                     Map.entry("DEL", BY_TRIM),
                     Map.entry("UNLINK", BY_TRIM),

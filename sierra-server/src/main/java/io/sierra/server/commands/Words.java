@@ -78,12 +78,12 @@ public final class Words {
     }
 
     /** Whether the request asks for the command's subcommands. */
-    boolean isHelp() {
+    public boolean isHelp() {
         return request.count() == 2 && request.is(1, "HELP") && !command.subcommands().isEmpty();
     }
 
     /** The answer to such a request. */
-    List<String> help() {
+    public List<String> help() {
         return CommandHelp.of(command);
     }
 

@@ -205,6 +205,9 @@ final class Options {
     static final Option<Set<String>> STREAM_IDS_LIKE_OPTIONS =
             option("stream.ids_like_options", words(), "");
 
+    static final Option<Integer> STREAMS_MAX_DELIVERIES =
+            option("streams.max_deliveries", integer(0, 1_000_000, "deliveries"), "0");
+
     static final Option<SyncPolicy> SYNC_POLICY =
             option("sync.policy", oneOf(SyncPolicy.class), "always");
     static final Option<Integer> SYNC_INTERVAL_MS = option("sync.interval_ms", millis(1), "5");

@@ -279,11 +279,17 @@ public record Settings(
     public record SlowLog(int slowerThanMicros, int maxLength) {}
 
     /**
-     * Names of streams.
+     * Names of streams, and their groups of workers.
      *
      * @param idsLikeOptions ids that are valid although they look like misspelt command options
+     * @param maxDeliveries after which an entry of a group is set aside; 0: never
      */
-    public record Stream(Set<String> idsLikeOptions) {}
+    public record Stream(Set<String> idsLikeOptions, int maxDeliveries) {
+        /** Settings with which no entry is set aside. */
+        public Stream(Set<String> idsLikeOptions) {
+            this(idsLikeOptions, /* maxDeliveries= */ 0);
+        }
+    }
 
     /**
      * Times at which data is forced to the disk.

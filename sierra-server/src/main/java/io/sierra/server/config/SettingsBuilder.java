@@ -138,7 +138,8 @@ final class SettingsBuilder {
                 new Settings.Segment(segmentBytes(), get(Options.SEGMENT_SIZE_BYTES).isPresent()),
                 new Settings.SlowLog(
                         get(Options.SLOWLOG_SLOWER_THAN_US), get(Options.SLOWLOG_MAX_LENGTH)),
-                new Settings.Stream(get(Options.STREAM_IDS_LIKE_OPTIONS)),
+                new Settings.Stream(
+                        get(Options.STREAM_IDS_LIKE_OPTIONS), get(Options.STREAMS_MAX_DELIVERIES)),
                 new Settings.Sync(get(Options.SYNC_POLICY), get(Options.SYNC_INTERVAL_MS)),
                 threads(),
                 listeners.tls(),

@@ -32,6 +32,7 @@ import java.util.Set;
  *     negative: none
  * @param slowLogLength how many of them are kept
  * @param memberTimeoutMillis silence after which a member of a group loses its events; 0: never
+ * @param maxDeliveries after which an entry of a group of workers is set aside; 0: never
  */
 public record FrontEndOptions(
         InetSocketAddress clientAddress,
@@ -54,7 +55,8 @@ public record FrontEndOptions(
         int keepaliveSeconds,
         int slowerThanMicros,
         int slowLogLength,
-        int memberTimeoutMillis) {
+        int memberTimeoutMillis,
+        int maxDeliveries) {
 
     /** Libraries that write a whole pipeline before they read may do so with 50,000 appends. */
     private static final int OUTPUT_HIGH_BYTES = 16 << 20;
@@ -80,7 +82,56 @@ public record FrontEndOptions(
         check("keepalive seconds", keepaliveSeconds, 0, Short.MAX_VALUE);
         check("slow log length", slowLogLength, 0, SlowLog.MAX_LENGTH);
         check("member timeout millis", memberTimeoutMillis, 0, Integer.MAX_VALUE);
+        check("max deliveries", maxDeliveries, 0, Integer.MAX_VALUE);
         idsLikeOptions = Set.copyOf(idsLikeOptions);
+    }
+
+    /** Options with which no entry is set aside. */
+    public FrontEndOptions(
+            InetSocketAddress clientAddress,
+            int eventLoops,
+            DefaultProtocol defaultProtocol,
+            boolean strictVersioning,
+            RespLimits respLimits,
+            int maxConnections,
+            int maxInFlight,
+            long maxInFlightBytes,
+            int outputHighBytes,
+            int outputLowBytes,
+            long memoryBytes,
+            int readerThreads,
+            int readerQueueLength,
+            int pageBytes,
+            int maxBlockMillis,
+            String peerId,
+            Set<String> idsLikeOptions,
+            int keepaliveSeconds,
+            int slowerThanMicros,
+            int slowLogLength,
+            int memberTimeoutMillis) {
+        this(
+                clientAddress,
+                eventLoops,
+                defaultProtocol,
+                strictVersioning,
+                respLimits,
+                maxConnections,
+                maxInFlight,
+                maxInFlightBytes,
+                outputHighBytes,
+                outputLowBytes,
+                memoryBytes,
+                readerThreads,
+                readerQueueLength,
+                pageBytes,
+                maxBlockMillis,
+                peerId,
+                idsLikeOptions,
+                keepaliveSeconds,
+                slowerThanMicros,
+                slowLogLength,
+                memberTimeoutMillis,
+                /* maxDeliveries= */ 0);
     }
 
     /** Options with the default timeout of members. */

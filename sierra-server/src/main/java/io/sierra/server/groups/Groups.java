@@ -80,6 +80,11 @@ public final class Groups implements AutoCloseable {
         this.presence = new Presence(node);
     }
 
+    /** The node whose groups these are. */
+    public Node node() {
+        return node;
+    }
+
     /**
      * State of a group.
      *

@@ -23,6 +23,11 @@ public final class EntryReplies {
     public static void entry(EventView event, RespWriter writer) {
         writer.arrayHeader(2);
         writer.bulk(id(event));
+        fields(event, writer);
+    }
+
+    /** The second half of an {@link #entry}. */
+    public static void fields(EventView event, RespWriter writer) {
         List<byte[]> fields = EntryFields.of(event);
         if (fields == null) {
             namedEvent(event, writer);

@@ -8,7 +8,7 @@ package io.sierra.server.streams;
  */
 public record Limit(long count, long size) {
     /** Most entries in a reply, whatever is asked for. */
-    private static final long MAX_COUNT = 100_000;
+    public static final long MAX_COUNT = 100_000;
 
     /** The limit of a reply. */
     public static Limit of(long count, long pageBytes) {

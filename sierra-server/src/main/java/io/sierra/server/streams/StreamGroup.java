@@ -46,7 +46,7 @@ public final class StreamGroup {
     }
 
     /** Version of the event that created the group or last set its position. */
-    long epoch() {
+    public long epoch() {
         return epoch;
     }
 

@@ -20,7 +20,18 @@ import org.junit.jupiter.api.Test;
 /** The table of commands, and the reply to {@code COMMAND}. */
 class CommandsTest {
     private static final Set<String> WRITES =
-            Set.of("eappend", "emappend", "xadd", "eerase", "etrim");
+            Set.of(
+                    "eappend",
+                    "emappend",
+                    "xadd",
+                    "xgroup",
+                    "xreadgroup",
+                    "xack",
+                    "xnack",
+                    "xclaim",
+                    "xautoclaim",
+                    "eerase",
+                    "etrim");
 
     private static final String UNKNOWN = "-ERR unknown command";
 

@@ -146,7 +146,20 @@ class UsersTest extends ServedTest<RealServer> {
                 .contains("read", "write", "pubsub", "admin", "dangerous", "connection")
                 .doesNotContain("all");
         assertThat(texts(Reply.parse(client.call("ACL", "CAT", "write"))))
-                .containsExactly("eappend", "emappend");
+                .containsExactly(
+                        "eappend",
+                        "emappend",
+                        "xadd",
+                        "xgroup|create",
+                        "xgroup|createconsumer",
+                        "xgroup|delconsumer",
+                        "xgroup|destroy",
+                        "xgroup|setid",
+                        "xreadgroup",
+                        "xack",
+                        "xnack",
+                        "xclaim",
+                        "xautoclaim");
         assertThat(Reply.parse(client.call("ACL", "GENPASS")).string()).matches("[0-9a-f]{64}");
         assertThat(Reply.parse(client.call("ACL", "GENPASS", "5")).string()).matches("[0-9a-f]{2}");
         assertThat(client.call("ACL", "SETUSER", "bob", "+nosuch"))

@@ -166,7 +166,7 @@ final class PendingListsSimulationTest {
 
     private final class SimulatedNode implements RequestLog {
         private final long maxDeliveries;
-        private final long clockAheadMillis = random.nextInt(2000) - 1000;
+        private final long clockAheadMillis = random.nextLong(-1000, 1000);
         private final List<Entry> received = new ArrayList<>();
         private ListsReader reader = new ListsReader("log", this);
         private long visibleEnd = 1;

@@ -13,6 +13,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.SierraServer;
+import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.StoreOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -111,6 +112,10 @@ public final class RealServer implements Served {
                         /* metadata= */ new byte[0]);
         assertThat(BlockingAppend.to(node, new Command.Append(key, event)))
                 .isInstanceOf(AppendResult.Appended.class);
+    }
+
+    public StreamGroups streamGroups() {
+        return server.streamGroups();
     }
 
     public LocalNode node() {

@@ -77,6 +77,9 @@ public final class TestServer implements Served {
         /** Silence after which a member of a group loses its events. */
         public int memberTimeoutMillis = 45_000;
 
+        /** Deliveries after which an entry is set aside. */
+        public int maxDeliveries;
+
         public AccessOptions access = AccessOptions.OPEN;
 
         public FrontEndOptions toOptions() {
@@ -102,7 +105,8 @@ public final class TestServer implements Served {
                     defaults.keepaliveSeconds(),
                     defaults.slowerThanMicros(),
                     defaults.slowLogLength(),
-                    memberTimeoutMillis);
+                    memberTimeoutMillis,
+                    maxDeliveries);
         }
     }
 }

@@ -10,6 +10,7 @@ import io.sierra.server.connection.ReadContext;
 import io.sierra.server.resp.EntryFields;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.Features;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -45,6 +46,9 @@ record KeyStream(StreamId id, PartitionKey key, long watermark, long lastVersion
         PartitionKey key = context.node().keyRule().keyOf(id);
         long lastVersion = reader.streamVersion(id, key, context.watermark());
         if (lastVersion >= 0 && !isDeleted(id, key, lastVersion, context)) {
+            return new KeyStream(id, key, context.watermark(), lastVersion);
+        }
+        if (StreamGroups.hasLog(id, key, reader, context.watermark())) { // as after MKSTREAM
             return new KeyStream(id, key, context.watermark(), lastVersion);
         }
         StreamRange range = new StreamRange(id.utf8(), NOTHING);

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.keys;
 
 import io.sierra.cluster.Node;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.HiddenStreams;
 import io.sierra.server.access.User;
@@ -13,6 +14,7 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streams.StreamGroups;
 import io.sierra.server.text.Utf8;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -89,9 +91,17 @@ public final class LookupCommand implements ServerCommand {
             int found = 0;
             for (int i = 0; i < streams.size(); i++) {
                 ReadContext.requirePatience(i / PART);
-                found += context.reader().hasStream(streams.get(i), context.ends()) ? 1 : 0;
+                found += exists(streams.get(i), context) ? 1 : 0;
             }
             write(command, found, out);
+        }
+
+        /** Whether there are events, or groups as after {@code MKSTREAM}. */
+        private static boolean exists(StreamId stream, ReadContext context) throws IOException {
+            PartitionKey key = context.node().keyRule().keyOf(stream);
+            long watermark = context.ends()[context.node().partitioning().partitionOf(key)];
+            return context.reader().hasStream(stream, context.ends())
+                    || StreamGroups.hasLog(stream, key, context.reader(), watermark);
         }
     }
 

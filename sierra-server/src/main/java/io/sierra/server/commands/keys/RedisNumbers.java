@@ -5,18 +5,18 @@ import io.sierra.server.connection.RefusedException;
 import java.nio.charset.StandardCharsets;
 
 /** Signed numbers in Redis's commands, which are refused in its words. */
-final class RedisNumbers {
+public final class RedisNumbers {
     private static final int MAX_LENGTH_BYTES = 20;
 
     private RedisNumbers() {}
 
     /** Takes a mandatory number. */
-    static long take(Words words) {
+    public static long take(Words words) {
         return take(words, "value");
     }
 
     /** The same, called {@code name} in the error. */
-    static long take(Words words, String name) {
+    public static long take(Words words, String name) {
         byte[] word = words.peekWord();
         if (word == null || word.length > MAX_LENGTH_BYTES) {
             throw noInteger(name);

@@ -1,20 +1,28 @@
 package io.sierra.server.commands.keys;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.workers.GroupInfo;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.EntryReplies;
+import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streams.StoredGroups;
+import io.sierra.server.streams.StreamGroups;
+import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 
 /**
  * {@code XINFO STREAM <stream_id> [FULL [COUNT <n>]]}, {@code XINFO GROUPS <stream_id>} and {@code
- * XINFO CONSUMERS <stream_id> <group>}. There are no groups and no consumers.
+ * XINFO CONSUMERS <stream_id> <group>}.
  */
 public final class StreamInfoCommand extends KeyCommand {
     /** Entries that XINFO STREAM FULL shows without COUNT, as in Redis. */
@@ -27,6 +35,11 @@ public final class StreamInfoCommand extends KeyCommand {
         void write(KeyStream stream, ReadContext context, RespWriter out) throws IOException;
     }
 
+    /** Writes what is asked about the groups of a stream, on their thread. */
+    private interface GroupDetail {
+        void write(StoredGroups groups, RespWriter out) throws IOException;
+    }
+
     @Override
     public Request parse(Words words, Client client) {
         boolean isOfGroups = words.takeKeyword("GROUPS");
@@ -35,10 +48,13 @@ public final class StreamInfoCommand extends KeyCommand {
             throw words.unexpected("STREAM, GROUPS or CONSUMERS");
         }
         StreamId streamId = words.takeStreamId("stream id");
+        StreamGroups groups = client.commands().streamGroups();
         Detail detail =
                 isOfGroups
-                        ? (_, _, out) -> out.arrayHeader(0)
-                        : isOfConsumers ? takeGroup(words) : takeStreamDetail(words);
+                        ? ofGroups(groups, GroupInfo::groups, (_, _, out) -> out.arrayHeader(0))
+                        : isOfConsumers
+                                ? takeGroup(words, groups)
+                                : takeStreamDetail(words, groups);
         words.requireEnd();
         return new StreamRead(
                 streamId,
@@ -50,39 +66,74 @@ public final class StreamInfoCommand extends KeyCommand {
                 });
     }
 
-    private static Detail takeGroup(Words words) {
-        String group = words.takeText("name of a group");
-        return (stream, _, _) -> {
-            throw new RefusedException(
-                    "NOGROUP No such consumer group '%s' for key name '%s'"
-                            .formatted(group, stream.id()));
+    /** A detail of the groups, or {@code otherwise} for a stream that never had one. */
+    private static Detail ofGroups(StreamGroups groups, GroupDetail detail, Detail otherwise) {
+        return (stream, context, out) -> {
+            if (!StreamGroups.hasLog(
+                    stream.id(), stream.key(), context.reader(), stream.watermark())) {
+                otherwise.write(stream, context, out);
+                return;
+            }
+            if (!LongRead.hasOwnThread()) {
+                throw new ElsewhereException(); // the groups may be waiting for an append
+            }
+            RespVersion version = out.version();
+            out.frames(
+                    groups.<ByteBuf>ask(
+                            stream.id(),
+                            stored -> {
+                                ByteBuf encoded = Unpooled.buffer();
+                                detail.write(stored, new RespWriter(encoded, version));
+                                return encoded;
+                            }));
         };
     }
 
-    private static Detail takeStreamDetail(Words words) {
+    private static Detail takeGroup(Words words, StreamGroups groups) {
+        String group = words.takeText("name of a group");
+        return ofGroups(
+                groups,
+                (stored, out) -> GroupInfo.consumers(stored, group, out),
+                (stream, _, _) -> {
+                    throw GroupInfo.noSuchGroup(stream.id(), group);
+                });
+    }
+
+    private static Detail takeStreamDetail(Words words, StreamGroups groups) {
         if (!words.takeKeyword("FULL")) {
-            return StreamInfoCommand::ends;
+            Detail number =
+                    ofGroups(
+                            groups,
+                            (stored, out) -> out.integer(stored.all().size()),
+                            (_, _, out) -> out.integer(0));
+            return (stream, context, out) -> ends(stream, number, context, out);
         }
         long given =
                 words.takeKeyword("COUNT")
                         ? words.takeNumber("number after COUNT")
                         : DEFAULT_ENTRIES;
         long count = given == 0 ? Long.MAX_VALUE : given; // as in Redis
+        Detail inFull =
+                ofGroups(
+                        groups,
+                        (stored, out) -> GroupInfo.inFull(stored, count, out),
+                        (_, _, out) -> out.arrayHeader(0));
         return (stream, context, out) -> {
             out.mapHeader(9);
             summary(stream, context, out);
             out.bulk("entries");
             stream.entries(KeyStream.OLDEST_FIRST, count, context, out);
             out.bulk("groups");
-            out.arrayHeader(0);
+            inFull.write(stream, context, out);
         };
     }
 
-    private static void ends(KeyStream stream, ReadContext context, RespWriter out)
+    private static void ends(KeyStream stream, Detail groups, ReadContext context, RespWriter out)
             throws IOException {
         out.mapHeader(10);
         summary(stream, context, out);
-        number("groups", 0, out);
+        out.bulk("groups");
+        groups.write(stream, context, out);
         entry("first-entry", stream, KeyStream.OLDEST_FIRST, context.reader(), out);
         entry("last-entry", stream, KeyStream.NEWEST_FIRST, context.reader(), out);
     }

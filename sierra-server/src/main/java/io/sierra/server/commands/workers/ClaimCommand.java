@@ -1,0 +1,184 @@
+package io.sierra.server.commands.workers;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.keys.EntryId;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import io.sierra.server.streams.Entry;
+import io.sierra.server.streams.GroupRequest;
+import io.sierra.server.streams.GroupRequest.Claim;
+import io.sierra.server.streams.Limit;
+import io.sierra.server.streams.Outcome;
+import io.sierra.server.streams.Pending;
+import io.sierra.server.streams.Position;
+import io.sierra.server.streams.Round;
+import io.sierra.server.streams.StoredStream;
+import io.sierra.server.streams.StreamGroup;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code XCLAIM <stream_id> <group> <consumer> <min-idle-ms> <id> … [IDLE <ms>] [TIME <ms>]
+ * [RETRYCOUNT <n>] [FORCE] [JUSTID] [LASTID <id>]}: takes over pending entries, also those that are
+ * set aside.
+ */
+public final class ClaimCommand extends WorkerCommand {
+    /** The options behind the ids. */
+    private static final class Options {
+        long idleMillis;
+        long timeMillis = GroupRequest.NONE;
+        long deliveries = GroupRequest.NONE;
+        boolean isForced;
+        boolean isJustId;
+        EntryId lastId = EntryId.MIN;
+
+        Options(Words words) {
+            while (!words.atEnd()) {
+                if (words.takeKeyword("FORCE")) {
+                    isForced = true;
+                } else if (words.takeKeyword("JUSTID")) {
+                    isJustId = true;
+                } else if (takeOption(words, "IDLE")) {
+                    idleMillis = takeValue(words, "IDLE");
+                    timeMillis = GroupRequest.NONE;
+                } else if (takeOption(words, "TIME")) {
+                    timeMillis = takeValue(words, "TIME");
+                    idleMillis = 0;
+                } else if (takeOption(words, "RETRYCOUNT")) {
+                    deliveries = Math.max(GroupRequest.NONE, takeValue(words, "RETRYCOUNT"));
+                } else if (takeOption(words, "LASTID")) {
+                    lastId = EntryId.take(words);
+                } else {
+                    throw new RefusedException(
+                            "ERR Unrecognized XCLAIM option '%s'"
+                                    .formatted(words.request().text(words.position())));
+                }
+            }
+        }
+
+        private static long takeValue(Words words, String option) {
+            return takeNumber(words, "ERR Invalid " + option + " option argument for XCLAIM");
+        }
+
+        /** Time of the delivery; as in Redis, one that cannot be is the present. */
+        long deliveredMillis(long nowMillis) {
+            long millis = timeMillis == GroupRequest.NONE ? nowMillis - idleMillis : timeMillis;
+            return millis < 0 || millis > nowMillis ? nowMillis : millis;
+        }
+    }
+
+    private record Wish(
+            String group,
+            String consumer,
+            long minIdleMillis,
+            List<Entry> entries,
+            Options options,
+            Limit limit) {}
+
+    @Override
+    public Request parse(Words words, Client client) {
+        words.requireCount();
+        StreamId stream = takeStreamToChange(words, client);
+        String group = takeName(words, "group");
+        String consumer = takeName(words, "consumer");
+        long minIdleMillis =
+                Math.max(0, takeNumber(words, "ERR Invalid min-idle-time argument for XCLAIM"));
+        List<Entry> entries = new ArrayList<>();
+        for (EntryId id = takeId(words); id != null; id = takeId(words)) {
+            entries.add(entryOf(id));
+        }
+        Options options = new Options(words);
+        long pageBytes =
+                options.isJustId ? Long.MAX_VALUE : client.frontEnd().options().pageBytes();
+        Wish wish =
+                new Wish(
+                        group,
+                        consumer,
+                        minIdleMillis,
+                        entries,
+                        options,
+                        Limit.of(Long.MAX_VALUE, pageBytes));
+        return request(
+                stream, client, CallReply.Kind.EXCLUSIVE, reply -> new ClaimCall(reply, wish));
+    }
+
+    private static @Nullable EntryId takeId(Words words) {
+        byte[] word = words.peekWord();
+        EntryId id = word == null ? null : EntryId.parse(word, /* missingVersion= */ 0);
+        if (id != null) {
+            words.skip();
+        }
+        return id;
+    }
+
+    private static final class ClaimCall extends Call {
+        private final Wish wish;
+
+        ClaimCall(CallReply reply, Wish wish) {
+            super(reply);
+            this.wish = wish;
+        }
+
+        @Override
+        public @Nullable GroupRequest plan(Round round) throws IOException {
+            StreamGroup group = round.groups().group(wish.group());
+            if (group == null) {
+                return null;
+            }
+            StoredStream stream = round.groups().stream();
+            Options options = wish.options();
+            List<Entry> entries =
+                    options.isForced ? stream.withSizes(wish.entries()) : wish.entries();
+            Position atLeast =
+                    StreamGroupCommand.positionBehind(options.lastId, stream, Position.UNKNOWN);
+            boolean changes =
+                    atLeast.next() > group.position().next()
+                            || !group.consumers().containsKey(wish.consumer())
+                            || entries.stream()
+                                    .anyMatch(entry -> {
+                                        Pending pending = group.pending().find(entry);
+                                        return pending == null
+                                                ? entry.size() > 0
+                                                : pending.isDue(
+                                                        round.nowMillis(), wish.minIdleMillis());
+                                    });
+            return changes
+                    ? new Claim(
+                            wish.group(),
+                            wish.consumer(),
+                            wish.limit(),
+                            entries,
+                            wish.minIdleMillis(),
+                            options.deliveredMillis(round.nowMillis()),
+                            options.deliveries,
+                            /* isDelivery= */ !options.isJustId,
+                            atLeast)
+                    : null;
+        }
+
+        @Override
+        public boolean answer(Round round, Outcome outcome) throws IOException {
+            if (!outcome.isRefused()) {
+                DeliveredEntries entries =
+                        new DeliveredEntries(
+                                outcome.deliveries(),
+                                wish.options().isJustId
+                                        ? DeliveredEntries.Form.ID
+                                        : DeliveredEntries.Form.ENTRY);
+                reply.send(out -> entries.write(round.groups(), wish.group(), reply, out));
+            }
+            return !outcome.isRefused();
+        }
+
+        @Override
+        public void answer(Round round) throws IOException {
+            var _ = existing(round, wish.group());
+            round.groups().onPoll(wish.group(), wish.consumer(), round.nowMillis());
+            reply.send(out -> out.arrayHeader(0));
+        }
+    }
+}

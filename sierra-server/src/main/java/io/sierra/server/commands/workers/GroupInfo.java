@@ -1,0 +1,134 @@
+package io.sierra.server.commands.workers;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streams.Limit;
+import io.sierra.server.streams.Pending;
+import io.sierra.server.streams.Position;
+import io.sierra.server.streams.StoredGroups;
+import io.sierra.server.streams.StreamGroup;
+import io.sierra.server.streams.StreamGroup.Consumer;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+
+/** What {@code XINFO} tells of groups: Redis's fields, and none of our own. */
+public final class GroupInfo {
+    private GroupInfo() {}
+
+    /** Redis's refusal of a group that an existing stream does not have. */
+    public static RefusedException noSuchGroup(StreamId stream, String group) {
+        return new RefusedException(
+                "NOGROUP No such consumer group '%s' for key name '%s'".formatted(group, stream));
+    }
+
+    /** Writes the reply to {@code XINFO GROUPS}. */
+    public static void groups(StoredGroups groups, RespWriter out) throws IOException {
+        out.arrayHeader(groups.all().size());
+        for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
+            StreamGroup group = named.getValue();
+            out.mapHeader(6);
+            text("name", named.getKey(), out);
+            number("consumers", group.consumers().size(), out);
+            number("pending", group.pending().size(), out);
+            position(groups, group, out);
+        }
+    }
+
+    /** Writes the reply to {@code XINFO CONSUMERS}. */
+    public static void consumers(StoredGroups groups, String name, RespWriter out) {
+        StreamGroup group = groups.group(name);
+        if (group == null) {
+            throw noSuchGroup(groups.stream().id(), name);
+        }
+        long nowMillis = System.currentTimeMillis();
+        out.arrayHeader(group.consumers().size());
+        for (Consumer consumer : group.consumers().values()) {
+            long active = consumer.activeMillis();
+            out.mapHeader(4);
+            text("name", consumer.name(), out);
+            number("pending", group.pending().of(consumer.name()).size(), out);
+            number("idle", Math.max(0, nowMillis - groups.seenMillis(name, consumer)), out);
+            number(
+                    "inactive",
+                    active == Consumer.NEVER ? active : Math.max(0, nowMillis - active),
+                    out);
+        }
+    }
+
+    /** Writes the groups of {@code XINFO STREAM FULL}, with so many entries of each list. */
+    public static void inFull(StoredGroups groups, long count, RespWriter out) throws IOException {
+        out.arrayHeader(groups.all().size());
+        for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
+            StreamGroup group = named.getValue();
+            NavigableMap<Long, Pending> all = group.pending().all();
+            long owned =
+                    group.consumers().keySet().stream()
+                            .mapToLong(name -> group.pending().of(name).size())
+                            .sum();
+            out.mapHeader(8);
+            text("name", named.getKey(), out);
+            position(groups, group, out);
+            number("pel-count", all.size(), out);
+            number("nacked-count", all.size() - owned, out);
+            pending(all, count, /* withConsumers= */ true, out);
+            out.bulk("consumers");
+            out.arrayHeader(group.consumers().size());
+            for (Consumer consumer : group.consumers().values()) {
+                NavigableMap<Long, Pending> own = group.pending().of(consumer.name());
+                out.mapHeader(5);
+                text("name", consumer.name(), out);
+                number("seen-time", groups.seenMillis(named.getKey(), consumer), out);
+                number("active-time", consumer.activeMillis(), out);
+                number("pel-count", own.size(), out);
+                pending(own, count, /* withConsumers= */ false, out);
+            }
+        }
+    }
+
+    /** Writes three fields. */
+    private static void position(StoredGroups groups, StreamGroup group, RespWriter out)
+            throws IOException {
+        Position position = group.position();
+        long lag = groups.lagOf(group);
+        text("last-delivered-id", position.last().id(), out);
+        out.bulk("entries-read");
+        if (position.entriesRead() == Position.UNKNOWN) {
+            out.nullValue();
+        } else {
+            out.integer(position.entriesRead());
+            lag = Math.clamp(groups.stream().end() - position.entriesRead(), 0, lag);
+        }
+        number("lag", lag, out);
+    }
+
+    private static void pending(
+            NavigableMap<Long, Pending> list, long count, boolean withConsumers, RespWriter out) {
+        List<Pending> shown =
+                list.values().stream().limit(Math.min(count, Limit.MAX_COUNT)).toList();
+        out.bulk("pending");
+        out.arrayHeader(shown.size());
+        for (Pending pending : shown) {
+            out.arrayHeader(withConsumers ? 4 : 3);
+            out.bulk(pending.entry().id());
+            if (withConsumers) {
+                out.bulk(Objects.requireNonNullElse(pending.consumer(), ""));
+            }
+            out.integer(pending.consumer() == null ? 0 : pending.sinceMillis());
+            out.integer(pending.deliveries());
+        }
+    }
+
+    private static void text(String name, String value, RespWriter out) {
+        out.bulk(name);
+        out.bulk(value);
+    }
+
+    private static void number(String name, long value, RespWriter out) {
+        out.bulk(name);
+        out.integer(value);
+    }
+}

@@ -1,0 +1,120 @@
+package io.sierra.server.commands.workers;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.keys.EntryId;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import io.sierra.server.streams.Entry;
+import io.sierra.server.streams.GroupRequest;
+import io.sierra.server.streams.GroupRequest.GiveBack;
+import io.sierra.server.streams.Outcome;
+import io.sierra.server.streams.Round;
+import io.sierra.server.streams.StreamGroup;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code XNACK <stream_id> <group> SILENT|FAIL|FATAL IDS <n> <id> … [RETRYCOUNT <n>] [FORCE]}:
+ * gives entries back, so that others can claim them at once.
+ */
+public final class NackCommand extends WorkerCommand {
+    @Override
+    public Request parse(Words words, Client client) {
+        words.requireCount();
+        StreamId stream = takeStreamToChange(words, client);
+        String group = takeName(words, "group");
+        boolean isSilent = words.takeKeyword("SILENT");
+        boolean isFatal = !isSilent && words.takeKeyword("FATAL");
+        if (!isSilent && !isFatal && !words.takeKeyword("FAIL")) {
+            throw new RefusedException("ERR mode must be SILENT, FAIL, or FATAL");
+        }
+        List<Entry> entries = List.of();
+        long deliveries = isFatal ? GiveBack.FATAL : GroupRequest.NONE;
+        boolean isForced = false;
+        while (!words.atEnd()) {
+            if (takeOption(words, "IDS")) {
+                entries = takeIds(words);
+            } else if (words.takeKeyword("FORCE")) {
+                isForced = true;
+            } else if (takeOption(words, "RETRYCOUNT")) {
+                deliveries = takeNumber(words, NO_INTEGER);
+                if (deliveries < 0) {
+                    throw new RefusedException("ERR Invalid RETRYCOUNT value, must be >= 0");
+                }
+            } else {
+                throw new RefusedException(
+                        "ERR Unrecognized XNACK option '%s'"
+                                .formatted(words.request().text(words.position())));
+            }
+        }
+        if (entries.isEmpty()) {
+            throw new RefusedException("ERR syntax error, expected IDS keyword");
+        }
+        GiveBack named = new GiveBack(group, entries, deliveries, isSilent);
+        boolean forces = isForced;
+        return request(
+                stream,
+                client,
+                CallReply.Kind.EXCLUSIVE,
+                reply -> new NackCall(reply, named, forces));
+    }
+
+    private static List<Entry> takeIds(Words words) {
+        String notPositive = "ERR numids must be a positive integer";
+        long count = takeNumber(words, notPositive);
+        if (count < 1 || count > words.remaining()) {
+            throw new RefusedException(
+                    count < 1 ? notPositive : "ERR number of IDs doesn't match numids");
+        }
+        List<Entry> entries = new ArrayList<>();
+        while (entries.size() < count) {
+            entries.add(entryOf(EntryId.take(words)));
+        }
+        return entries;
+    }
+
+    private static final class NackCall extends Call {
+        private final GiveBack named;
+        private final boolean isForced;
+
+        NackCall(CallReply reply, GiveBack named, boolean isForced) {
+            super(reply);
+            this.named = named;
+            this.isForced = isForced;
+        }
+
+        @Override
+        public @Nullable GroupRequest plan(Round round) throws IOException {
+            StreamGroup group = round.groups().group(named.group());
+            if (group == null) {
+                return null;
+            }
+            List<Entry> entries =
+                    isForced ? round.groups().stream().withSizes(named.entries()) : named.entries();
+            return entries.stream()
+                            .anyMatch(entry ->
+                                    entry.size() > 0 || group.pending().find(entry) != null)
+                    ? new GiveBack(
+                            named.group(), entries, named.deliveries(), named.undoesDelivery())
+                    : null;
+        }
+
+        @Override
+        public boolean answer(Round round, Outcome outcome) throws IOException {
+            if (!outcome.isRefused()) {
+                reply.send(out -> out.integer(outcome.count()));
+            }
+            return !outcome.isRefused();
+        }
+
+        @Override
+        public void answer(Round round) throws IOException {
+            var _ = existing(round, named.group());
+            reply.send(out -> out.integer(0));
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package io.sierra.server.commands.workers;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.Words;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streams.Limit;
+import io.sierra.server.streams.Pending;
+import io.sierra.server.streams.PendingList;
+import io.sierra.server.streams.Round;
+import io.sierra.server.streams.StoredStream;
+import io.sierra.server.streams.StreamGroup;
+import java.io.IOException;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+
+/**
+ * {@code XPENDING <stream_id> <group> [[IDLE <min-ms>] <start> <end> <count> [<consumer>]]}: the
+ * entries that are not acknowledged.
+ */
+public final class PendingCommand extends WorkerCommand {
+    /** Redis's idle time of an entry that was given back. */
+    private static final long GIVEN_BACK = -1;
+
+    private interface Report {
+        void write(Round round, StreamGroup group, RespWriter out) throws IOException;
+    }
+
+    @Override
+    public Request parse(Words words, Client client) {
+        words.requireCount();
+        StreamId stream = takeStream(words);
+        String group = takeName(words, "group");
+        Report report = words.atEnd() ? (_, found, out) -> summary(found, out) : takeRange(words);
+        User limits = client.access().limits();
+        if (limits != null && !limits.sees(stream)) {
+            throw noGroup(stream, group); // as for a stream that does not exist
+        }
+        return request(
+                stream,
+                client,
+                CallReply.Kind.EXCLUSIVE,
+                reply ->
+                        new Call(reply) {
+                            @Override
+                            public void answer(Round round) throws IOException {
+                                StreamGroup found = existing(round, group);
+                                reply.send(out -> report.write(round, found, out));
+                            }
+                        });
+    }
+
+    private static void summary(StreamGroup group, RespWriter out) {
+        PendingList list = group.pending();
+        out.arrayHeader(4);
+        out.integer(list.size());
+        if (list.size() == 0) {
+            out.nullValue();
+            out.nullValue();
+            out.nullArray();
+            return;
+        }
+        out.bulk(list.all().firstEntry().getValue().entry().id());
+        out.bulk(list.all().lastEntry().getValue().entry().id());
+        List<String> owners =
+                group.consumers().keySet().stream()
+                        .filter(name -> !list.of(name).isEmpty())
+                        .toList();
+        out.arrayHeader(owners.size());
+        for (String name : owners) {
+            out.arrayHeader(2);
+            out.bulk(name);
+            out.bulk(Integer.toString(list.of(name).size()));
+        }
+    }
+
+    private static Report takeRange(Words words) {
+        long minIdleMillis =
+                words.remaining() >= 3 && words.takeKeyword("IDLE")
+                        ? takeNumber(words, NO_INTEGER)
+                        : 0;
+        if (words.remaining() < 3 || words.remaining() > 4) {
+            throw new RefusedException(SYNTAX_ERROR);
+        }
+        Bound start = Bound.takeStart(words);
+        Bound end = Bound.takeEnd(words);
+        long count = Math.clamp(takeNumber(words, NO_INTEGER), 0, Limit.MAX_COUNT);
+        String consumer = words.atEnd() ? null : takeName(words, "consumer");
+        return (round, group, out) -> {
+            StoredStream stream = round.groups().stream();
+            PendingList list = group.pending();
+            long first = start.first(stream, list);
+            NavigableMap<Long, Pending> all = consumer == null ? list.all() : list.of(consumer);
+            List<Pending> shown =
+                    all.subMap(first, Math.max(first, end.end(stream, list))).values().stream()
+                            .filter(pending -> pending.isDue(round.nowMillis(), minIdleMillis))
+                            .limit(count)
+                            .toList();
+            out.arrayHeader(shown.size());
+            shown.forEach(pending -> write(pending, round.nowMillis(), out));
+        };
+    }
+
+    private static void write(Pending pending, long nowMillis, RespWriter out) {
+        out.arrayHeader(4);
+        out.bulk(pending.entry().id());
+        out.bulk(Objects.requireNonNullElse(pending.consumer(), ""));
+        out.integer(pending.consumer() == null ? GIVEN_BACK : pending.idleMillis(nowMillis));
+        out.integer(pending.deliveries());
+    }
+}

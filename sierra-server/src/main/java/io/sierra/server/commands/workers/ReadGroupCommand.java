@@ -1,0 +1,107 @@
+package io.sierra.server.commands.workers;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.keys.EntryId;
+import io.sierra.server.commands.keys.RedisNumbers;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import io.sierra.server.streams.GroupRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code XREADGROUP GROUP <group> <consumer> [COUNT <n>] [BLOCK <ms>] [CLAIM <min-idle-ms>] [NOACK]
+ * STREAMS <stream_id> … <id|>> …}: takes new entries, or reads the consumer's pending ones again.
+ */
+public final class ReadGroupCommand extends WorkerCommand {
+    @Override
+    public Request parse(Words words, Client client) {
+        words.requireCount();
+        String group = null;
+        String consumer = "";
+        long count = 0;
+        long blockMillis = GroupRequest.NONE;
+        long minIdleMillis = GroupRequest.NONE;
+        boolean needsNoAck = false;
+        while (!takeOption(words, "STREAMS")) {
+            if (words.remaining() > 2 && words.takeKeyword("GROUP")) {
+                group = takeName(words, "group");
+                consumer = takeName(words, "consumer");
+            } else if (takeOption(words, "COUNT")) {
+                count = takeNumber(words, NO_INTEGER);
+            } else if (takeOption(words, "BLOCK")) {
+                blockMillis = takeMillis(words, "timeout", "is negative");
+            } else if (takeOption(words, "CLAIM")) {
+                minIdleMillis = takeMillis(words, "min-idle-time", "must be a positive integer");
+            } else if (words.takeKeyword("NOACK")) {
+                needsNoAck = true;
+            } else {
+                throw new RefusedException(SYNTAX_ERROR);
+            }
+        }
+        if (words.remaining() % 2 != 0) {
+            throw new RefusedException(
+                    "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>'"
+                            + " must be specified.");
+        }
+        if (group == null) {
+            throw new RefusedException("ERR Missing GROUP option for XREADGROUP");
+        }
+        List<StreamId> streams = new ArrayList<>();
+        while (streams.size() < words.remaining()) {
+            streams.add(takeStreamToChange(words, client));
+        }
+        List<ReadWish.Source> sources = new ArrayList<>();
+        streams.forEach(stream -> sources.add(new ReadWish.Source(stream, takeId(words))));
+        ReadWish wish =
+                new ReadWish(
+                        group,
+                        consumer,
+                        count > 0 ? count : Long.MAX_VALUE,
+                        blockMillis,
+                        minIdleMillis,
+                        needsNoAck,
+                        sources);
+        return new Request.Follow(streams, IntStream::empty, () -> begin(wish, client));
+    }
+
+    private static long takeMillis(Words words, String name, String ifNegative) {
+        long millis = RedisNumbers.take(words, name);
+        if (millis < 0) {
+            throw new RefusedException("ERR " + name + " " + ifNegative);
+        }
+        return millis;
+    }
+
+    private static @Nullable EntryId takeId(Words words) {
+        for (String id : List.of("$", "+")) {
+            if (words.isKeyword(id)) {
+                throw new RefusedException(
+                        ("ERR The %s ID is meaningless in the context of XREADGROUP: you want to"
+                             + " read the history of this consumer by specifying a proper ID, or"
+                             + " use the > ID to get new messages. The %s ID would just return an"
+                             + " empty result set.")
+                                .formatted(id, id));
+            }
+        }
+        return words.takeKeyword(">") ? null : EntryId.take(words);
+    }
+
+    private static void begin(ReadWish wish, Client client) {
+        CallReply.Kind kind =
+                wish.blockMillis() == GroupRequest.NONE
+                        ? CallReply.Kind.EXCLUSIVE
+                        : CallReply.Kind.BLOCKING;
+        new GroupRead(
+                        wish,
+                        begin(client, kind),
+                        client.calls(),
+                        client.commands().streamGroups(),
+                        client.frontEnd().options().pageBytes())
+                .start();
+    }
+}

@@ -1,0 +1,196 @@
+package io.sierra.server.commands.workers;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.keys.EntryId;
+import io.sierra.server.commands.keys.EntryPosition;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import io.sierra.server.streams.GroupRequest;
+import io.sierra.server.streams.GroupRequest.AddConsumer;
+import io.sierra.server.streams.GroupRequest.Create;
+import io.sierra.server.streams.GroupRequest.Destroy;
+import io.sierra.server.streams.GroupRequest.ForgetConsumer;
+import io.sierra.server.streams.GroupRequest.SetPosition;
+import io.sierra.server.streams.Outcome;
+import io.sierra.server.streams.Position;
+import io.sierra.server.streams.Round;
+import io.sierra.server.streams.StoredStream;
+import io.sierra.server.streams.StreamGroups;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code XGROUP CREATE <stream_id> <group> <id|$> [MKSTREAM] [ENTRIESREAD <n>]}, {@code SETID
+ * <stream_id> <group> <id|$> [ENTRIESREAD <n>]}, {@code DESTROY <stream_id> <group>}, and {@code
+ * CREATECONSUMER} or {@code DELCONSUMER <stream_id> <group> <consumer>}.
+ */
+public final class StreamGroupCommand extends WorkerCommand {
+    private static final String NO_STREAM =
+            "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want"
+                    + " to use the MKSTREAM option to create an empty stream automatically.";
+
+    private enum Subcommand {
+        CREATE,
+        SETID,
+        DESTROY,
+        CREATECONSUMER,
+        DELCONSUMER
+    }
+
+    /** Makes the request of a subcommand. */
+    private interface Plan {
+        GroupRequest in(StoredStream stream) throws IOException;
+    }
+
+    private record Change(Subcommand subcommand, String group, boolean makesStream, Plan plan) {}
+
+    @Override
+    public Request parse(Words words, Client client) {
+        words.requireCount();
+        if (words.isHelp()) {
+            List<String> lines = words.help();
+            return new Request.Now(() -> {
+                client.reply().arrayHeader(lines.size());
+                lines.forEach(line -> client.reply().bulk(line));
+            });
+        }
+        Subcommand subcommand = takeSubcommand(words);
+        StreamId stream = takeStreamToChange(words, client);
+        String group = takeName(words, "group");
+        Change change =
+                switch (subcommand) {
+                    case CREATE, SETID -> takePosition(words, subcommand, group);
+                    case DESTROY -> changeOf(subcommand, new Destroy(group));
+                    case CREATECONSUMER ->
+                            changeOf(
+                                    subcommand,
+                                    new AddConsumer(group, takeName(words, "consumer")));
+                    case DELCONSUMER ->
+                            changeOf(
+                                    subcommand,
+                                    new ForgetConsumer(group, takeName(words, "consumer")));
+                };
+        StreamGroups groups = client.commands().streamGroups();
+        return request(
+                stream,
+                client,
+                CallReply.Kind.EXCLUSIVE,
+                reply -> new ChangeCall(reply, change, groups));
+    }
+
+    private static Subcommand takeSubcommand(Words words) {
+        for (Subcommand subcommand : Subcommand.values()) {
+            if (words.takeKeyword(subcommand.name())) {
+                return subcommand;
+            }
+        }
+        throw new RefusedException(
+                "ERR unknown subcommand '%s'. Try XGROUP HELP.".formatted(words.request().text(1)));
+    }
+
+    private static Change changeOf(Subcommand subcommand, GroupRequest request) {
+        return new Change(subcommand, request.group(), /* makesStream= */ false, _ -> request);
+    }
+
+    private static Change takePosition(Words words, Subcommand subcommand, String group) {
+        boolean isNew = subcommand == Subcommand.CREATE;
+        boolean isAtEnd = words.takeKeyword("$") || (!isNew && words.takeKeyword("+"));
+        EntryId id =
+                isAtEnd
+                        ? EntryId.MAX
+                        : !isNew && words.takeKeyword("-") ? EntryId.MIN : EntryId.take(words);
+        boolean makesStream = false;
+        long given = Position.UNKNOWN;
+        while (!words.atEnd()) {
+            if (isNew && words.takeKeyword("MKSTREAM")) {
+                makesStream = true;
+            } else if (takeOption(words, "ENTRIESREAD")) {
+                given = takeNumber(words, NO_INTEGER);
+                if (given < Position.UNKNOWN) {
+                    throw new RefusedException("ERR value for ENTRIESREAD must be positive or -1");
+                }
+            } else {
+                throw new RefusedException(
+                        "ERR unknown subcommand or wrong number of arguments for '%s'. Try XGROUP HELP."
+                                .formatted(words.request().text(1)));
+            }
+        }
+        long entriesRead = given;
+        return new Change(
+                subcommand,
+                group,
+                makesStream,
+                stream -> {
+                    Position position = positionBehind(id, stream, entriesRead);
+                    return isNew ? new Create(group, position) : new SetPosition(group, position);
+                });
+    }
+
+    /** The position of a group that has got the entries up to an id. */
+    static Position positionBehind(EntryId id, StoredStream stream, long entriesRead)
+            throws IOException {
+        EntryPosition positions = Bound.positionsIn(stream);
+        long read = Math.min(entriesRead, stream.end());
+        if (!id.equals(EntryId.MAX)) {
+            return new Position(positions.after(id), entryOf(id), read);
+        }
+        EntryId last = stream.end() == 0 ? null : positions.idOf(stream.end() - 1);
+        return new Position(stream.end(), entryOf(last == null ? EntryId.MIN : last), read);
+    }
+
+    private static final class ChangeCall extends Call {
+        private final Change change;
+        private final StreamGroups groups;
+
+        ChangeCall(CallReply reply, Change change, StreamGroups groups) {
+            super(reply);
+            this.change = change;
+            this.groups = groups;
+        }
+
+        @Override
+        public @Nullable GroupRequest plan(Round round) throws IOException {
+            StoredStream stream = round.groups().stream();
+            boolean isNew = change.subcommand() == Subcommand.CREATE;
+            boolean hasGroup = round.groups().group(change.group()) != null;
+            if (isNew == hasGroup || !(stream.exists() || change.makesStream())) {
+                return null;
+            }
+            if (isNew) {
+                groups.requireCapability();
+            }
+            return change.plan().in(stream);
+        }
+
+        @Override
+        public boolean answer(Round round, Outcome outcome) throws IOException {
+            if (outcome.isRefused()) {
+                answer(round);
+            } else if (change.subcommand() == Subcommand.CREATE
+                    || change.subcommand() == Subcommand.SETID) {
+                reply.send(out -> out.simple("OK"));
+            } else {
+                reply.send(out -> out.integer(outcome.count()));
+            }
+            return true;
+        }
+
+        @Override
+        public void answer(Round round) throws IOException {
+            StoredStream stream = round.groups().stream();
+            if (!stream.exists()) {
+                throw new RefusedException(NO_STREAM);
+            }
+            switch (change.subcommand()) {
+                case CREATE ->
+                        throw new RefusedException("BUSYGROUP Consumer Group name already exists");
+                case DESTROY -> reply.send(out -> out.integer(0));
+                case SETID, CREATECONSUMER, DELCONSUMER ->
+                        throw GroupInfo.noSuchGroup(stream.id(), change.group());
+            }
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.sierra.server.commands.workers;
+
+import io.sierra.protocol.id.PendingStreams;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ServerCommand;
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.keys.EntryId;
+import io.sierra.server.commands.keys.RedisNumbers;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import io.sierra.server.streams.Entry;
+import io.sierra.server.streams.GroupCall;
+import io.sierra.server.streams.Round;
+import io.sierra.server.streams.StreamGroup;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Command on a group of workers. */
+abstract class WorkerCommand implements ServerCommand {
+    private static final int MAX_NAME_LENGTH_BYTES = 1024;
+
+    static final String SYNTAX_ERROR = "ERR syntax error";
+    static final String NO_INTEGER = "ERR value is not an integer or out of range";
+
+    @Override
+    public @Nullable String insteadInTransaction() {
+        return "";
+    }
+
+    /** A call that has one reply. */
+    abstract static class Call implements GroupCall {
+        final CallReply reply;
+
+        Call(CallReply reply) {
+            this.reply = reply;
+        }
+
+        @Override
+        public final void fail(String error) {
+            reply.refuse(error);
+        }
+    }
+
+    /** The request of a call, which begins after the earlier appends and reads of its client. */
+    static Request request(
+            StreamId stream,
+            Client client,
+            CallReply.Kind kind,
+            Function<CallReply, GroupCall> call) {
+        return new Request.Follow(
+                List.of(stream),
+                IntStream::empty,
+                () ->
+                        client.commands()
+                                .streamGroups()
+                                .submit(stream, call.apply(begin(client, kind))));
+    }
+
+    /** Leaves the reply to the current command to another thread. */
+    static CallReply begin(Client client, CallReply.Kind kind) {
+        CallReply reply =
+                new CallReply(
+                        client.connection(),
+                        Objects.requireNonNull(client.current()),
+                        client.calls(),
+                        client.frontEnd().memory(),
+                        kind);
+        client.connection().add(reply);
+        client.answerLater();
+        return reply;
+    }
+
+    /** Takes the id of a stream that can have groups. */
+    static StreamId takeStream(Words words) {
+        StreamId stream = words.takeStreamId("stream id");
+        if (!PendingStreams.canHaveGroups(stream)) {
+            throw Words.because(
+                    "id of a stream with groups must be at most %d bytes in length, but got %d"
+                            .formatted(
+                                    PendingStreams.MAX_STREAM_LENGTH_BYTES, stream.lengthBytes()));
+        }
+        var _ =
+                words.keyOf(
+                        stream, /* named= */ null); // refuses while the rule for keys is unknown
+        return stream;
+    }
+
+    /** The same for a client that wants to change its groups. */
+    static StreamId takeStreamToChange(Words words, Client client) {
+        StreamId stream = takeStream(words);
+        User limits = client.access().limits();
+        if (limits != null
+                && !(limits.sees(stream) && limits.mayAppendTo(PendingStreams.of(stream)))) {
+            throw new RefusedException(
+                    "NOPERM No permissions to access a key: a worker has to read %s and append to %s"
+                            .formatted(stream, PendingStreams.of(stream)));
+        }
+        return stream;
+    }
+
+    /** Takes the name of a group or a consumer. */
+    static String takeName(Words words, String of) {
+        int lengthBytes = words.atEnd() ? 0 : words.request().bytes(words.position()).length;
+        if (lengthBytes > MAX_NAME_LENGTH_BYTES) {
+            throw Words.because(
+                    "name of a %s must be at most %d bytes in length, but got %d"
+                            .formatted(of, MAX_NAME_LENGTH_BYTES, lengthBytes));
+        }
+        return words.takeText("name of a " + of + " in UTF-8");
+    }
+
+    /** Takes a signed number, or refuses with this error. */
+    static long takeNumber(Words words, String error) {
+        try {
+            return RedisNumbers.take(words);
+        } catch (RefusedException _) {
+            throw new RefusedException(error);
+        }
+    }
+
+    /** Takes an option that has a value behind it. */
+    static boolean takeOption(Words words, String option) {
+        return words.remaining() > 1 && words.takeKeyword(option);
+    }
+
+    /** The entry that an id names. */
+    static Entry entryOf(EntryId id) {
+        return new Entry(id.millis(), id.version());
+    }
+
+    /** Redis's refusal of a group that is not there. */
+    static RefusedException noGroup(StreamId stream, String group) {
+        return new RefusedException(
+                "NOGROUP No such key '%s' or consumer group '%s'".formatted(stream, group));
+    }
+
+    /** The group of a name, unless it is refused. */
+    static StreamGroup existing(Round round, String name) {
+        StreamGroup group = round.groups().group(name);
+        if (group == null) {
+            throw noGroup(round.groups().stream().id(), name);
+        }
+        return group;
+    }
+}

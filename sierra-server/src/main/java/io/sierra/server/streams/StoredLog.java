@@ -1,0 +1,113 @@
+package io.sierra.server.streams;
+
+import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.Node;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PendingStreams;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The log of a stream's groups in the store. Used by one thread. */
+final class StoredLog implements RequestLog {
+    static final byte[] REQUESTS = PendingStreams.REQUESTS.getBytes(StandardCharsets.UTF_8);
+    static final byte[] SNAPSHOT = PendingStreams.SNAPSHOT.getBytes(StandardCharsets.UTF_8);
+
+    private static final EventSelection SNAPSHOTS =
+            new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, List.of(SNAPSHOT));
+
+    /** Memory after which a read ends, and that of an event besides its payload. */
+    private static final int PAGE_BYTES = 1 << 20;
+
+    private static final int EVENT_BYTES = 64;
+
+    private final Node node;
+    private final StoredStream stream;
+
+    StoredLog(Node node, StoredStream stream) {
+        this.node = node;
+        this.stream = stream;
+    }
+
+    @Override
+    public long end() {
+        return stream.logEnd();
+    }
+
+    @Override
+    public void findLatest() throws IOException {
+        stream.findLatest();
+    }
+
+    @Override
+    public List<Event> read(long first, long end) throws IOException {
+        List<Event> events = new ArrayList<>();
+        long[] bytes = {0};
+        stream.scan(
+                stream.logId(),
+                new ScanRange(first, end - 1, /* isBackwards= */ false),
+                event -> {
+                    events.add(eventOf(event));
+                    bytes[0] += EVENT_BYTES + event.payloadLengthBytes();
+                    return bytes[0] < PAGE_BYTES;
+                });
+        return events;
+    }
+
+    @Override
+    public @Nullable Event lastSnapshot(long first, long end) throws IOException {
+        @Nullable Event[] found = {null};
+        stream.scan(
+                stream.logId(),
+                new ScanRange(first, end - 1, /* isBackwards= */ true, SNAPSHOTS),
+                event -> {
+                    found[0] = eventOf(event);
+                    return false;
+                });
+        return found[0];
+    }
+
+    private static Event eventOf(EventView event) {
+        byte[] name = event.storedName();
+        boolean isSnapshot = Arrays.equals(name, SNAPSHOT);
+        boolean isOwn = isSnapshot || Arrays.equals(name, REQUESTS);
+        byte[] payload = new byte[isOwn ? event.payloadLengthBytes() : 0];
+        if (isOwn) {
+            event.copyPayload(payload, 0);
+        }
+        return new Event(event.streamVersion(), isSnapshot, payload);
+    }
+
+    /** The append of an event; without an id it gets a new one. */
+    Command.Append appendOf(byte[] name, @Nullable EventId id, byte[] payload) {
+        return new Command.Append(
+                stream.key(),
+                new NewEvent(
+                        stream.logId(),
+                        name,
+                        id,
+                        ExpectedVersion.any(),
+                        NewEvent.NOW,
+                        payload,
+                        /* metadata= */ new byte[0]));
+    }
+
+    /** Appends an event and waits until it is confirmed; returns its version. */
+    long append(byte[] name, byte[] payload) {
+        return switch (BlockingAppend.to(node, appendOf(name, /* id= */ null, payload))) {
+            case AppendResult.Appended appended -> appended.events().getFirst().streamVersion();
+            case AppendResult.Refused(var failure) -> throw new RefusedException(failure);
+        };
+    }
+}
