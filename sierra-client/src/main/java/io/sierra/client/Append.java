@@ -242,20 +242,31 @@ final class Append {
         addOption(words, "METADATA", write.metadata());
     }
 
+    private List<byte[]> conditions() {
+        return checks.stream()
+                .map(check ->
+                        RespConnection.encode(
+                                List.of(
+                                        "ECHECK",
+                                        check.stream(),
+                                        check.expected(),
+                                        "PARTITION_KEY",
+                                        key)))
+                .toList();
+    }
+
+    /** The conditions and the commands, for a transaction that has more. */
+    List<byte[]> queued() {
+        List<byte[]> queued = new ArrayList<>(conditions());
+        queued.addAll(commands());
+        return queued;
+    }
+
     /** Puts the conditions and the commands between MULTI and EXEC. */
     private Call<Answer> inTransaction(List<byte[]> appends) {
         ByteArrayOutputStream commands = new ByteArrayOutputStream();
         commands.writeBytes(RespConnection.encode(List.of("MULTI")));
-        for (Check check : checks) {
-            commands.writeBytes(
-                    RespConnection.encode(
-                            List.of(
-                                    "ECHECK",
-                                    check.stream(),
-                                    check.expected(),
-                                    "PARTITION_KEY",
-                                    key)));
-        }
+        conditions().forEach(commands::writeBytes);
         appends.forEach(commands::writeBytes);
         commands.writeBytes(RespConnection.encode(List.of("EXEC")));
         return new Call<>(

@@ -335,6 +335,12 @@ final class Calls implements AutoCloseable {
         return FINAL.contains(new RespValue.Failed(refusal).code());
     }
 
+    /** Whether a repetition may succeed, or find that the first attempt has. */
+    static boolean mayPass(String refusal) {
+        String code = new RespValue.Failed(refusal).code();
+        return TEMPORARY.contains(code) || UNKNOWN.contains(code);
+    }
+
     private static SierraException failureOf(Call<?> call, String code, String refusal) {
         if (code.equals("WRONGVER")) {
             Matcher version = CURRENT_VERSION.matcher(refusal);

@@ -210,6 +210,10 @@ public final class SierraClient implements AutoCloseable {
         return connector;
     }
 
+    Home home() {
+        return new Home(nodes, connector, calls, subscriptions);
+    }
+
     int firstNode() {
         return ThreadLocalRandom.current().nextInt(nodes.size());
     }

@@ -106,7 +106,8 @@ public final class Transaction<E> {
         return this;
     }
 
-    private Append appendTo(String stream) {
+    /** The append, which from now on takes only streams with the tag of this one. */
+    Append appendTo(String stream) {
         StreamId id = StreamId.of(stream);
         PartitionKey ofStream = KeyRule.TAG.keyOf(id);
         Append begun = append;

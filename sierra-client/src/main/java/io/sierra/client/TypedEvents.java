@@ -130,6 +130,11 @@ public final class TypedEvents<E> {
         return new Processor<>(client, calls, types, name, version);
     }
 
+    /** Shares the events of a stream among workers, in all programs that name this group. */
+    public Workers<E> workers(String group) {
+        return new Workers<>(client.home(), types, this::transaction, new WorkerSettings(group));
+    }
+
     /** Creates a handler of commands with these rules. */
     public <C, S> CommandHandler<C, S, E> handler(Decider<C, S, E> decider) {
         return new CommandHandler<>(this, calls, decider);

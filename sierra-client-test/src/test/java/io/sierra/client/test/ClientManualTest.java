@@ -27,6 +27,7 @@ import io.sierra.client.TypedEvents;
 import io.sierra.client.test.ClientManualTest.OrderEvent.Paid;
 import io.sierra.client.test.ClientManualTest.OrderEvent.Placed;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.testing.RealServer;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -131,6 +132,34 @@ class ClientManualTest {
     /** Removes white space: examples in the manual are not indented. */
     private static String stripped(String code) {
         return code.replaceAll("\\s+", "");
+    }
+
+    @Test
+    void workers() throws IOException {
+        try (RealServer server = new RealServer();
+                SierraClient client =
+                        SierraClient.builder()
+                                .nodes("127.0.0.1:" + server.address().getPort())
+                                .connect()) {
+            TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
+            Subscription billing =
+                    orders.workers("billing").stream("{shop}:orders")
+                            .parallel(8)
+                            .forEach(stored -> System.out.println(stored.event()));
+            Subscription paying =
+                    orders.workers("paying").stream("{shop}:orders")
+                            .intoStreams((stored, result) ->
+                                    result.append(
+                                            "{shop}:paid",
+                                            ExpectedVersion.any(),
+                                            new Paid("credit")));
+
+            Appended placed = orders.append("{shop}:orders", ExpectedVersion.any(), PLACED);
+
+            assertThat(billing.awaitPast(placed, Duration.ofSeconds(30))).isTrue();
+            assertThat(paying.awaitPast(placed, Duration.ofSeconds(30))).isTrue();
+            assertThat(orders.read("{shop}:paid")).hasSize(1);
+        }
     }
 
     @Test

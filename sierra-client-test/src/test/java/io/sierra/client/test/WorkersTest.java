@@ -1,0 +1,306 @@
+package io.sierra.client.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.client.Appended;
+import io.sierra.client.Recorded;
+import io.sierra.client.RefusedException;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
+import io.sierra.client.Transaction;
+import io.sierra.client.TypedEvents;
+import io.sierra.client.Workers;
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.test.Orders.Event;
+import io.sierra.client.test.Orders.Paid;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RealServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Workers that share a stream of a real server. */
+@Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+class WorkersTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String IN = "{客户}:in";
+    private static final String OUT = "{客户}:out";
+    private static final String GROUP = "größe";
+
+    private final RealServer server = new RealServer();
+    private final SierraClient client =
+            SierraClient.builder().nodes("127.0.0.1:" + server.address().getPort()).connect();
+    private final TypedEvents<Event> orders = client.store(Orders.TYPES);
+    private final Workers<Event> workers =
+            orders.workers(GROUP).stream(IN).retryAfter(Duration.ZERO);
+
+    /** Versions of the events that handlers have got. */
+    private final List<Long> got = new CopyOnWriteArrayList<>();
+
+    WorkersTest() throws IOException {}
+
+    @AfterEach
+    void close() throws IOException {
+        client.close();
+        server.close();
+    }
+
+    private static Appended append(TypedEvents<Event> to, int count) {
+        return to.append(IN, ExpectedVersion.any(), Collections.nCopies(count, new Paid("p")));
+    }
+
+    private static void finish(Subscription running, Appended last) {
+        assertThat(running.awaitPast(last, PATIENCE)).as("%s", running.state()).isTrue();
+        running.close();
+        running.join();
+    }
+
+    private List<RespValue> list(String command, Object... words) {
+        return ((RespValue.Array) client.command(command, words).join()).elements();
+    }
+
+    private List<RespValue> pending() {
+        return list("XPENDING", IN, GROUP, "-", "+", 100);
+    }
+
+    private static List<String> results(TypedEvents<Event> of) {
+        return of.read(OUT).stream().map(stored -> ((Paid) stored.event()).payment()).toList();
+    }
+
+    private static void pay(Recorded<Event> stored, Transaction<Event> result) {
+        result.append(OUT, ExpectedVersion.any(), new Paid("for " + stored.version()));
+    }
+
+    @Test
+    void eachEvent_goesToOneWorker_andCloseLeavesNothing() {
+        append(orders, 20);
+        client.command("XADD", IN, "*", "not", "typed").join();
+        Appended last = append(orders, 20);
+
+        finish(workers.parallel(4).forEach(stored -> got.add(stored.version())), last);
+
+        assertThat(got).hasSize(40).doesNotHaveDuplicates().doesNotContain(20L);
+        assertThat(pending()).isEmpty();
+        assertThat(list("XINFO", "CONSUMERS", IN, GROUP)).isEmpty();
+    }
+
+    @Test
+    void handler_getsTheEventAsAReadDoes_fromTheLatestIfTold() {
+        append(orders, 2);
+        List<Recorded<Event>> events = new CopyOnWriteArrayList<>();
+        Subscription running = workers.fromLatest().forEach(events::add);
+
+        finish(running, append(orders, 1));
+
+        assertThat(events).isEqualTo(orders.read(IN).from(2).stream().toList());
+        assertThat(running.state().status()).isEqualTo(Subscription.Status.ENDED);
+    }
+
+    @Test
+    void eventThatFails_isSetAsideAfterFiveDeliveries_untilItIsGivenOutAgain() {
+        Appended bad = append(orders, 1);
+        Subscription running =
+                workers.forEach(stored -> {
+                    got.add(stored.version());
+                    if (stored.version() == 0) {
+                        throw new IOException("no such account");
+                    }
+                });
+        assertThat(running.awaitPast(bad, PATIENCE)).isTrue();
+        finish(running, append(orders, 1));
+        finish(workers.forEach(stored -> got.add(stored.version())), append(orders, 1));
+        assertThat(got).containsExactly(0L, 0L, 0L, 0L, 0L, 1L, 2L);
+
+        RespValue id = ((RespValue.Array) pending().getFirst()).elements().getFirst();
+        client.command("XNACK", IN, GROUP, "FAIL", "IDS", 1, id, "RETRYCOUNT", 0).join();
+        finish(workers.forEach(stored -> got.add(stored.version())), bad);
+
+        assertThat(got).endsWith(2L, 0L);
+        assertThat(pending()).isEmpty();
+    }
+
+    @Test
+    void eventThatFails_waitsForItsPause_whileOthersAreHandled() {
+        Duration hour = Duration.ofHours(1);
+        Appended last = append(orders, 3);
+
+        finish(
+                workers.retryAfter(hour)
+                        .claimAfter(hour)
+                        .forEach(stored -> {
+                            got.add(stored.version());
+                            if (stored.version() == 0) {
+                                throw new IOException("later");
+                            }
+                        }),
+                last);
+
+        assertThat(got).containsExactly(0L, 1L, 2L);
+        assertThat(pending()).hasSize(1);
+    }
+
+    @Test
+    void eventThatKillsItsWorkers_isClaimed_andThenSetAside() {
+        Appended deadly = append(orders, 1);
+        Workers<Event> quick = workers.maxDeliveries(2).claimAfter(Duration.ofMillis(1));
+        Workers.Handler<Event> dying =
+                stored -> {
+                    got.add(stored.version());
+                    throw new StackOverflowError();
+                };
+        for (int i = 0; i < 2; i++) {
+            assertThatThrownBy(quick.forEach(dying)::join)
+                    .hasCauseInstanceOf(StackOverflowError.class);
+        }
+
+        finish(quick.forEach(dying), deadly);
+
+        assertThat(got).containsExactly(0L, 0L);
+        assertThat(pending()).hasSize(1);
+    }
+
+    @Test
+    void twoWorkersWithOneEvent_storeOneResult() throws InterruptedException {
+        Appended only = append(orders, 1);
+        CountDownLatch isTaken = new CountDownLatch(1);
+        CountDownLatch isOvertaken = new CountDownLatch(1);
+        Subscription slow =
+                workers.intoStreams((_, result) -> {
+                    isTaken.countDown();
+                    isOvertaken.await();
+                    result.append(OUT, ExpectedVersion.any(), new Paid("late"));
+                });
+        isTaken.await();
+
+        finish(workers.claimAfter(Duration.ofMillis(1)).intoStreams(WorkersTest::pay), only);
+        slow.close();
+        isOvertaken.countDown();
+        slow.join();
+
+        assertThat(results(orders)).containsExactly("for 0");
+        assertThat(pending()).isEmpty();
+    }
+
+    @Test
+    void slowWorkerThatFails_leavesAloneWhatAnotherHasSetAside() throws InterruptedException {
+        Appended only = append(orders, 1);
+        CountDownLatch isTaken = new CountDownLatch(1);
+        CountDownLatch isOvertaken = new CountDownLatch(1);
+        Subscription slow =
+                workers.forEach(_ -> {
+                    isTaken.countDown();
+                    isOvertaken.await();
+                    throw new IOException("late");
+                });
+        isTaken.await();
+
+        finish(workers.maxDeliveries(1).claimAfter(Duration.ofMillis(1)).forEach(_ -> {}), only);
+        slow.close();
+        isOvertaken.countDown();
+        slow.join();
+
+        List<RespValue> entry = ((RespValue.Array) pending().getFirst()).elements();
+        assertThat(entry.get(1)).as("its consumer").hasToString("");
+    }
+
+    @Test
+    void resultThatIsRefused_acknowledgesNothing() {
+        Appended only = append(orders, 1);
+
+        finish(
+                workers.maxDeliveries(2)
+                        .intoStreams((stored, result) -> {
+                            got.add(stored.version());
+                            result.append(
+                                    got.size() == 1 ? OUT : "no-tag",
+                                    ExpectedVersion.at(7),
+                                    new Paid("p"));
+                        }),
+                only);
+
+        assertThat(got).hasSize(2);
+        assertThat(results(orders)).isEmpty();
+        assertThat(pending()).hasSize(1);
+    }
+
+    @Test
+    void close_waitsForTheHandler_whoseEventIsAcknowledged() throws InterruptedException {
+        append(orders, 2);
+        CountDownLatch isTaken = new CountDownLatch(1);
+        CountDownLatch isClosed = new CountDownLatch(1);
+        Subscription running =
+                workers.forEach(stored -> {
+                    isTaken.countDown();
+                    isClosed.await();
+                    got.add(stored.version());
+                });
+        isTaken.await();
+
+        running.close();
+        isClosed.countDown();
+        running.join();
+
+        assertThat(got).containsExactly(0L);
+        assertThat(pending()).isEmpty();
+    }
+
+    @Test
+    void badSettings_andMissingRights_areRefused() {
+        assertThatThrownBy(() -> orders.workers(GROUP).forEach(_ -> {}))
+                .hasMessageContaining("need a stream");
+        assertThatThrownBy(() -> workers.maxDeliveries(0))
+                .hasMessage("maxDeliveries is 1 or more, not 0");
+
+        client.command("ACL", "SETUSER", "default", "-xreadgroup").join();
+
+        assertThatThrownBy(workers.forEach(_ -> {})::join)
+                .isInstanceOf(RefusedException.class)
+                .hasMessageStartingWith("NOPERM");
+    }
+
+    @Test
+    void workers_outliveEachNode_andEachResultExistsOnce(@TempDir Path directory) throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
+            cluster.startAll();
+            try (SierraClient three =
+                    SierraClient.builder()
+                            .nodes(cluster.address(0), cluster.address(1), cluster.address(2))
+                            .connect()) {
+                TypedEvents<Event> shared = three.store(Orders.TYPES);
+                append(shared, 60);
+                Subscription running =
+                        shared.workers(GROUP).stream(IN)
+                                .parallel(6)
+                                .claimAfter(Duration.ofSeconds(2))
+                                .maxDeliveries(100)
+                                .intoStreams(WorkersTest::pay);
+
+                // A node that starts again has another port, which the client does not know.
+                for (int node = 0; node < 2; node++) {
+                    int wanted = 10 + 60 * node;
+                    RealCluster.await("they work", () -> results(shared).size() >= wanted);
+                    cluster.stop(node);
+                    append(shared, 60);
+                    cluster.start(node);
+                    cluster.startAll();
+                }
+
+                RealCluster.await("all is done", () -> results(shared).size() >= 180);
+                running.close();
+                running.join();
+                assertThat(results(shared)).hasSize(180).doesNotHaveDuplicates();
+            }
+        }
+    }
+}
