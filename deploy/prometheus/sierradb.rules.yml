@@ -246,6 +246,13 @@ groups:
           summary: "the group {{ $labels.group }} has set {{ $value }} streams aside"
           description: "ESUBS GROUPS names the events that its members have ended with. Correct the workers, then: EGROUP {{ $labels.group }} RETRY."
 
+      - alert: SierraDBWorkersEntriesSetAside
+        expr: max by (job, stream, group) (sierradb_workers_set_aside_entries) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "the group {{ $labels.group }} of the stream {{ $labels.stream }} has set {{ $value }} entries aside"
+          description: "ESUBS WORKERS names them. Correct the workers, then give the entries out again on the console."
+
       - alert: SierraDBGroupPartitionsUnreadable
         expr: max by (job, group) (sierradb_group_unreadable_partitions) > 0
         for: 5m

@@ -10,8 +10,10 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.sierra.cluster.Node;
 import io.sierra.server.connection.FrontEndStatus;
 import io.sierra.server.connection.IoModel;
+import io.sierra.server.streams.GroupStatus;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -65,8 +67,25 @@ public final class AdminListener implements AutoCloseable {
             Supplier<FrontEndStatus> frontEnd,
             ClientEntrance entrance)
             throws IOException {
+        return start(address, names, node, frontEnd, List::of, entrance);
+    }
+
+    /**
+     * Starts to listen, with metrics of the groups of workers on streams.
+     *
+     * @param workers their current figures; must not wait for other nodes
+     * @throws IOException if the address cannot be bound; the message says why
+     */
+    public static AdminListener start(
+            InetSocketAddress address,
+            Set<String> names,
+            Node node,
+            Supplier<FrontEndStatus> frontEnd,
+            Supplier<List<GroupStatus>> workers,
+            ClientEntrance entrance)
+            throws IOException {
         ConsoleVisitors visitors = new ConsoleVisitors(names);
-        Metrics metrics = new Metrics(node, frontEnd);
+        Metrics metrics = new Metrics(node, frontEnd, workers);
         AdminListener listener =
                 new AdminListener(
                         address,

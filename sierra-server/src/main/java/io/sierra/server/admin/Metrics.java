@@ -12,8 +12,10 @@ import io.sierra.cluster.Node;
 import io.sierra.server.connection.FrontEndStatus;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.info.EventCounter;
+import io.sierra.server.streams.GroupStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,10 +27,12 @@ final class Metrics {
     private final Node node;
     private final Supplier<FrontEndStatus> frontEnd;
     private final Groups groups;
+    private final Supplier<List<GroupStatus>> workers;
     private final EventCounter events;
     private @Nullable PrometheusRegistry registry;
 
-    Metrics(Node node, Supplier<FrontEndStatus> frontEnd) {
+    Metrics(Node node, Supplier<FrontEndStatus> frontEnd, Supplier<List<GroupStatus>> workers) {
+        this.workers = workers;
         this.node = node;
         this.frontEnd = frontEnd;
         this.groups = new Groups(node);
@@ -67,6 +71,7 @@ final class Metrics {
         TrafficMetrics.addTo(families, frontEnd.get(), node);
         StoreMetrics.addTo(families, node, events);
         GroupMetrics.addTo(families, groups);
+        WorkerMetrics.addTo(families, workers.get());
         ClusterStatus cluster = node.clusterStatus();
         if (cluster != null) {
             ClusterMetrics.addTo(families, cluster);

@@ -6,6 +6,7 @@ import io.sierra.server.admin.AdminListener;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.config.Settings;
+import io.sierra.server.streams.GroupOverview;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +37,7 @@ final class AdminPort {
                             settings.names(),
                             node,
                             server::status,
+                            new GroupOverview(node, server.streamGroups())::nearby,
                             server::takeOver);
             int port = admin.localAddress().getPort();
             LOG.info(

@@ -39,6 +39,11 @@ public final class PendingList {
         return setAside.size();
     }
 
+    /** So many of the entries that are set aside, those that have waited longest. */
+    List<Entry> firstSetAside(int count) {
+        return setAside.stream().limit(count).map(Pending::entry).toList();
+    }
+
     /** The entries by version; not to be changed. */
     public NavigableMap<Long, Pending> all() {
         return byVersion;

@@ -5,6 +5,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessOptions;
+import io.sierra.server.streams.GroupOverview;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import java.io.IOException;
@@ -41,6 +42,7 @@ final class ConsoleServer implements AutoCloseable {
                         Set.of(),
                         node,
                         server::status,
+                        new GroupOverview(node, server.streamGroups())::nearby,
                         server::takeOver);
     }
 

@@ -16,6 +16,7 @@ import io.sierra.server.groups.Group;
 import io.sierra.server.groups.GroupText;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.streams.GroupStatus;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestIdentity;
@@ -116,7 +117,9 @@ final class MetricNamesTest {
     }
 
     private static Set<String> namesOf(Node node, FrontEndStatus frontEnd) throws IOException {
-        Page page = new Metrics(node, () -> frontEnd).page(/* accept= */ "");
+        GroupStatus workers = new GroupStatus(StreamId.of("s"), "g", 0, 0, 0, 0, 0);
+        Page page =
+                new Metrics(node, () -> frontEnd, () -> List.of(workers)).page(/* accept= */ "");
         return namesIn(new String(page.body(), StandardCharsets.UTF_8));
     }
 

@@ -18,8 +18,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ESUBS [POSITIONS n | GROUPS]}: subscriptions of all clients, or groups, and their
- * progress.
+ * {@code ESUBS [POSITIONS n | GROUPS | WORKERS [n [stream]]]}: subscriptions of all clients, or
+ * groups, and their progress.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class SubscriptionsCommand extends ImmediateCommand {
@@ -64,10 +64,15 @@ public final class SubscriptionsCommand extends ImmediateCommand {
                                     limits, client.commands().groups(), client.connection()));
             return;
         }
+        if (request.count() >= 2 && request.count() <= 4 && request.is(1, "WORKERS")) {
+            WorkerReplies.answer(request, client);
+            return;
+        }
         boolean isPlain = request.count() == 1;
         if (!isPlain && !(request.count() == 3 && request.is(1, "POSITIONS"))) {
             throw new RefusedException(
-                    "ERR syntax error, expected ESUBS [POSITIONS n] or ESUBS GROUPS");
+                    "ERR syntax error, expected ESUBS [POSITIONS n] or ESUBS GROUPS or ESUBS"
+                            + " WORKERS [n [stream]]");
         }
         if (!isPlain && !request.text(2).matches("\\d{1,9}")) {
             throw new RefusedException("ERR POSITIONS must be a number of positions");

@@ -5,6 +5,7 @@ import {SetAside} from './set-aside.js';
 import {Table} from './table.js';
 import {count, counted, duration} from './text.js';
 import {troublesOf} from './upkeep.js';
+import {Workers} from './workers.js';
 
 /** The console's own connections. */
 const OWN = 'console';
@@ -13,6 +14,7 @@ const OWN = 'console';
 export class ConsumersView {
     #session;
     #setAside;
+    #workers;
     #repetition = new Repetition(() => this.#look());
     #said = element('p', {class: 'said', role: 'status'});
     #nobody = emptiness('Nobody besides the console', element('p', {}, 'Clients appear here with what they follow.'));
@@ -24,9 +26,11 @@ export class ConsumersView {
     constructor(session) {
         this.#session = session;
         this.#setAside = new SetAside(session);
+        this.#workers = new Workers(session);
         this.element = element('section', {class: 'page', 'aria-labelledby': 'consumers-title'},
             element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said,
-            this.#nobody, this.#groups.element, this.#setAside.element, this.#subscriptions.element, this.#clients.element);
+            this.#nobody, this.#groups.element, this.#setAside.element, this.#workers.element,
+            this.#subscriptions.element, this.#clients.element);
         this.#nobody.hidden = true;
     }
 
@@ -47,6 +51,7 @@ export class ConsumersView {
             this.#setAside.show(groups);
             this.#show(subscriptions.filter((one) => text(one.name) !== OWN),
                 clientsOf(clients).filter((one) => one.name !== OWN));
+            await this.#workers.look();
         } catch (problem) {
             this.#said.replaceChildren(failure(problem));
         }

@@ -1,0 +1,40 @@
+package io.sierra.server.admin;
+
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.sierra.server.streams.GroupStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+
+/** Metrics of groups of workers on streams. */
+final class WorkerMetrics {
+    private WorkerMetrics() {}
+
+    static void addTo(Families out, List<GroupStatus> all) {
+        out.gauges(
+                "workers_lag_entries",
+                "Entries that a group of workers has not given out yet.",
+                each(all, GroupStatus::lag));
+        out.gauges(
+                "workers_pending_entries",
+                "Entries that it has given out and nobody has acknowledged, those set aside"
+                        + " included.",
+                each(all, GroupStatus::pending));
+        out.gauges(
+                "workers_set_aside_entries",
+                "Entries that it has set aside.",
+                each(all, GroupStatus::setAside));
+    }
+
+    private static Map<Labels, Long> each(
+            List<GroupStatus> all, ToLongFunction<GroupStatus> value) {
+        Map<Labels, Long> values = new TreeMap<>();
+        for (GroupStatus status : all) {
+            Labels labels =
+                    Labels.of("stream", status.stream().toString(), "group", status.group());
+            values.merge(labels, value.applyAsLong(status), Long::sum);
+        }
+        return values;
+    }
+}

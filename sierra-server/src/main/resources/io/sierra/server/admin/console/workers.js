@@ -1,0 +1,52 @@
+import {element, failure} from './dom.js';
+import {text} from './resp.js';
+import {giveOutButton} from './set-aside.js';
+import {Table} from './table.js';
+import {count} from './text.js';
+
+const SHOWN_IDS = 3;
+
+/** Most entries that one click gives out again, and one command. */
+const MOST_IDS = 10_000;
+const BATCH_IDS = 1000;
+
+/** Groups of workers on streams, with a button for the entries that one has set aside. */
+export class Workers {
+    #session;
+    #table = new Table('Workers on streams', ['Stream', 'Group', ['Lag'], ['Pending'], ['Consumers'], 'Set aside', 'Action']);
+    #said = element('div', {});
+    #problem = element('div', {});
+
+    constructor(session) {
+        this.#session = session;
+        this.element = element('div', {}, this.#table.element, this.#said, this.#problem);
+    }
+
+    /** Shows its own failure, as the rest of the page does not depend on it. */
+    async look() {
+        try {
+            this.#table.show((await this.#session.call('ESUBS', 'WORKERS', SHOWN_IDS)).map((one) => this.#row(one)));
+            this.#problem.replaceChildren();
+        } catch (problem) {
+            this.#problem.replaceChildren(failure(problem));
+        }
+    }
+
+    #row({stream_id: id, group: name, lag, pending, consumers, set_aside: aside, set_aside_ids: ids}) {
+        const [stream, group] = [text(id), text(name)];
+        return [element('bdi', {}, stream), element('bdi', {}, group), count(lag), count(pending), count(consumers),
+            aside === 0 ? 'none' : [element('strong', {class: 'warning'}, count(aside)),
+                element('small', {}, ids.map(text).join(', ') + (aside > ids.length ? ', …' : ''))],
+            aside === 0 ? '' : giveOutButton(this.#said, () => this.#giveOut(stream, group))];
+    }
+
+    /** Asks anew, so that nothing is taken from a worker that has it by now. */
+    async #giveOut(stream, group) {
+        const groups = await this.#session.call('ESUBS', 'WORKERS', MOST_IDS, stream);
+        const ids = groups.find((one) => text(one.group) === group)?.set_aside_ids.map(text) ?? [];
+        for (let first = 0; first < ids.length; first += BATCH_IDS) {
+            const some = ids.slice(first, first + BATCH_IDS);
+            await this.#session.call('XNACK', stream, group, 'FAIL', 'IDS', some.length, ...some, 'RETRYCOUNT', 0);
+        }
+    }
+}
