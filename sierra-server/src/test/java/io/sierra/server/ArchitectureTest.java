@@ -49,7 +49,7 @@ final class ArchitectureTest {
                     "sierra-client",
                     35,
                     "sierra-storage",
-                    148,
+                    159,
                     "sierra-cluster",
                     101,
                     "sierra-server",

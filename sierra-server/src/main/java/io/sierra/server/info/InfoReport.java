@@ -12,10 +12,13 @@ import java.util.function.Consumer;
 public final class InfoReport {
     private static final Set<String> EVERYTHING = Set.of("all", "everything");
     private static final String DEFAULT = "default";
+    private static final String PERSISTENCE = "Persistence";
+
     private static final String KEYSPACE = "Keyspace";
 
     private final List<Section> sections = new ArrayList<>();
     private final StreamCount streams;
+    private final StoreInfo store;
     private final RecentTraffic recent;
     private final UntrimmedStreams untrimmed = new UntrimmedStreams();
 
@@ -24,13 +27,13 @@ public final class InfoReport {
         RuntimeInfo runtime = new RuntimeInfo(facts);
         TrafficInfo traffic = new TrafficInfo(facts, metrics, node);
         streams = new StreamCount(node.partitioning(), node.reader());
-        StoreInfo store = new StoreInfo(facts, node, streams);
+        store = new StoreInfo(facts, node, streams);
         ClusterInfo cluster = new ClusterInfo(node);
         recent = new RecentTraffic(metrics, node);
         add("Server", true, runtime::server);
         add("Clients", true, traffic::clients);
         add("Memory", true, runtime::memory);
-        add("Persistence", true, store::persistence);
+        add(PERSISTENCE, true, store::persistence);
         add("Stats", true, traffic::stats);
         add("Stats", true, untrimmed::stats);
         add("Replication", true, store::replication);
@@ -84,7 +87,10 @@ public final class InfoReport {
     public void prepare(Collection<String> names, Runnable then) {
         boolean isNeeded =
                 sections.stream()
-                        .anyMatch(s -> s.title.equals(KEYSPACE) && s.isAmong(wanted(names)));
+                        .filter(s -> s.isAmong(wanted(names)))
+                        .anyMatch(s ->
+                                s.title.equals(KEYSPACE)
+                                        || (s.title.equals(PERSISTENCE) && store.mayHaveExpired()));
         if (isNeeded) {
             streams.refresh(then);
         } else {

@@ -7,6 +7,7 @@ import io.sierra.cluster.NodeStatus.IndexRebuild;
 import io.sierra.cluster.NodeStatus.Indexes;
 import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.Features;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.backup.LastBackup;
 import java.nio.file.Path;
@@ -49,7 +50,9 @@ final class StoreInfo {
         out.field("recovery", recovery(status));
         out.field("data_directory", status.directory());
         out.field("partition_key_rule", node.keyRule().name().toLowerCase(Locale.ROOT));
-        out.field("events", status.events());
+        out.field(
+                "events",
+                Math.max(0, status.events() - (mayHaveExpired() ? streams.lastAbsent() : 0)));
         out.field("partitions_failed", failedPartitions());
         scrub(out);
         out.field("last_backup_time", lastBackup(status));
@@ -64,6 +67,11 @@ final class StoreInfo {
         for (BucketStatus bucket : status.buckets()) {
             out.field("bucket_" + bucket.bucketId(), describe(bucket));
         }
+    }
+
+    /** Whether only a count tells how many events there are. */
+    boolean mayHaveExpired() {
+        return node.features().contains(Features.EXPIRED);
     }
 
     private long failedPartitions() {

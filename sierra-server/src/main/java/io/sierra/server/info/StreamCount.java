@@ -3,8 +3,10 @@ package io.sierra.server.info;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -21,6 +23,7 @@ final class StreamCount {
     private final Partitioning partitioning;
     private final EventReader reader;
     @Published private volatile long last;
+    @Published private volatile long lastAbsent;
     private CompletableFuture<Void> counting = CompletableFuture.completedFuture(null);
 
     StreamCount(Partitioning partitioning, EventReader reader) {
@@ -31,6 +34,11 @@ final class StreamCount {
     /** The last count; 0 if there was none. */
     long last() {
         return last;
+    }
+
+    /** Sequences without an event, expired or lost, at the last count. */
+    long lastAbsent() {
+        return lastAbsent;
     }
 
     /** Counts the streams. Calls back after that or when it takes too long; on any thread. */
@@ -52,7 +60,9 @@ final class StreamCount {
     private void countNow() {
         long[] ends = reader.watermarks(partitioning);
         try {
-            last = reader.countEvents(NO_PREFIX, EventGrouping.NONE, ends).streams();
+            EventCounts counts = reader.countEvents(NO_PREFIX, EventGrouping.NONE, ends);
+            last = counts.streams();
+            lastAbsent = Math.max(0, Arrays.stream(ends).sum() - counts.events());
         } catch (IOException | RuntimeException e) {
             LOG.debug("streams cannot be counted now", e);
         }

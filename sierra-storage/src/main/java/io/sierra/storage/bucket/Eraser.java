@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.Features;
+import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.DamagedPart;
 import io.sierra.storage.erase.Erasure;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,8 +50,11 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * step                                         after a crash
  * the new file is written and read again       a start deletes it
+ * the catalogue notes the events that expire   noted again, unless they are gone
  * it takes the name of the old one             one of them is there, both are whole
  * a copy in the archive is deleted             its note is there, see {@link BucketArchive}
+ * the segment's index is made again            the stale one leads to the segment
+ * the catalogue takes the noted events off     the notes are there
  * erased.json notes the erasures               they are gone through again
  * </pre>
  *
@@ -92,6 +97,7 @@ final class Eraser implements AutoCloseable {
     private final BucketFiles files;
     private final BucketIndex index;
     private final BucketArchive archive;
+    private final Supplier<Catalogue> catalogue;
 
     /** Erasures that readers follow: the confirmed ones, and after a start all in the logs. */
     private final Erasures hidden;
@@ -126,6 +132,10 @@ final class Eraser implements AutoCloseable {
 
     private Erasures ofBatch = new Erasures();
     private boolean hasExpiries;
+
+    /** Whether the segment that was gone through last may have lost events that its index has. */
+    private boolean isIndexStale;
+
     private final NavigableSet<Integer> segments = new TreeSet<>();
 
     /** End of the examined segments when the batch is done. */
@@ -148,6 +158,7 @@ final class Eraser implements AutoCloseable {
     /**
      * Begins without erasures.
      *
+     * @param catalogue asked for once there is work
      * @param damage reason why a partition is out of service, or null
      */
     Eraser(
@@ -155,6 +166,7 @@ final class Eraser implements AutoCloseable {
             BucketFiles files,
             BucketIndex index,
             BucketArchive archive,
+            Supplier<Catalogue> catalogue,
             Erasures hidden,
             Erasures confirmed,
             IntFunction<@Nullable String> damage) {
@@ -162,6 +174,7 @@ final class Eraser implements AutoCloseable {
         this.files = files;
         this.index = index;
         this.archive = archive;
+        this.catalogue = catalogue;
         this.hidden = hidden;
         this.confirmed = confirmed;
         this.lookups = new OrderLookups(index, damage);
@@ -392,15 +405,27 @@ final class Eraser implements AutoCloseable {
                 segmentToEnd = next;
                 return false; // the bucket's thread ends it
             }
+            if (hasExpiries && !catalogue.get().isReadyForExpiry(next, task::request)) {
+                return false;
+            }
             boolean isChanged;
             try (BucketArchive.Hold _ = archive.hold(next, task::isClosed)) {
                 isChanged = erase(next);
                 archive.afterErasing(files.segment(bucketId, next), task::isClosed);
             }
+            if (isIndexStale) {
+                index.renew(next);
+            }
             segments.remove(next); // not after a failure, such as a full disk
             segmentsLeft = segments.size();
             if (isChanged) {
                 return true; // other buckets have their turn
+            }
+        }
+        if (hasExpiries) {
+            index.renewRuns();
+            if (!catalogue.get().hasFollowed(Integer.MAX_VALUE, task::request)) {
+                return false;
             }
         }
         endBatch();
@@ -452,6 +477,7 @@ final class Eraser implements AutoCloseable {
     /** Writes a segment again if it has something to erase; returns whether it had. */
     private boolean erase(int segmentNumber) throws IOException {
         SegmentId segment = files.segment(bucketId, segmentNumber);
+        isIndexStale = false;
         try {
             SegmentEnd end = files.endOf(segment);
             if (end == null || !end.hasDataEnd()) {
@@ -468,21 +494,23 @@ final class Eraser implements AutoCloseable {
                                     end,
                                     partitionIds)
                             : ReplacedEntries.Found.NOTHING;
+            GoneRuns runs =
+                    hasExpiries
+                            ? new GoneRuns(
+                                    id -> !dead.unproven().contains(id), lookups::isLastVersion)
+                            : null;
             SegmentEraser eraser =
                     new SegmentEraser(segment, ofBatch::erase, dead.offsets()::contains)
-                            .expiring(
-                                    ofBatch::expire,
-                                    hasExpiries
-                                            ? new GoneRuns(
-                                                    id -> !dead.unproven().contains(id),
-                                                    lookups::isLastVersion)
-                                            : null)
+                            .expiring(ofBatch::expire, runs)
                             .passingDamage()
                             .restingUnless(task::isClosed);
             boolean isNeeded = eraser.isNeeded(open(segment), end.dataEnd());
             if (isNeeded) {
                 archive.beforeErasing(segmentNumber);
                 write(eraser, segment, end.dataEnd());
+                if (hasExpiries) {
+                    catalogue.get().beforeExpiry(segmentNumber, ofBatch, task::isClosed);
+                }
                 ArchiveNotes.beforeReplacing(files.device(), segment);
                 files.device().rename(temporaryPath, segment.dataFile());
             }
@@ -492,6 +520,8 @@ final class Eraser implements AutoCloseable {
             files.device().syncDirectory(segment.directory());
             files.device().syncDirectory(SegmentId.bucketDirectory(bucketId));
             noteDamage(segment, eraser.damage(), dead.unsure());
+            // A new index would end at the damage; the old one still tells what is lost.
+            isIndexStale = runs != null && runs.hasRuns() && eraser.damage().isEmpty();
             return isNeeded;
         } catch (CorruptSegmentException e) {
             passSegment(segment, String.valueOf(e.getMessage()));
@@ -614,6 +644,9 @@ final class Eraser implements AutoCloseable {
     EraseStatus status(@Nullable StreamId streamId) {
         String failure = task.lastError();
         failure = failure == null ? endProblem : failure;
+        if (failure == null && confirmed.hasExpiries()) {
+            failure = catalogue.get().lastError();
+        }
         List<Erasure> left;
         synchronized (this) {
             left =

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.index.EventSink;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.index.Part;
@@ -61,6 +62,11 @@ final class SealedSegments implements SegmentEvents {
     @Override
     public void noteDamage() throws IOException {
         notes.save();
+    }
+
+    @Override
+    public boolean mayHaveExpired() {
+        return files.features().has(Features.EXPIRED);
     }
 
     @Override

@@ -17,12 +17,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the files of a bucket's catalogue in the background, for the events that the index has in
- * tables, and has them merged as those are.
+ * tables, and has them merged as those are. Takes expired events off them, too, when it is asked
+ * to.
  */
 final class CatalogueUpkeep implements AutoCloseable {
     /** Most segments that may lack their file without being a backlog. */
@@ -48,11 +52,24 @@ final class CatalogueUpkeep implements AutoCloseable {
     private final BucketIndex index;
     private final BucketReader reader;
     private final RowFiles files;
+    private final ExpiredRows expired;
     private final BackgroundTask making;
     private final MergeLanes lanes;
 
     /** End of the index's tables when all of their events last had files. */
     @Published private volatile BucketIndex.TablesEnd filed = NOTHING;
+
+    /** Rows that are to be taken off; their segments have been written again. */
+    private final AtomicReference<List<ExpiredRows.Id>> toSubtract =
+            new AtomicReference<>(List.of());
+
+    /** Called once, when files have changed. */
+    private final AtomicReference<@Nullable Runnable> waiter = new AtomicReference<>();
+
+    /** Merges under way. None begins while files are thinned, which waits for the others. */
+    private final AtomicInteger merges = new AtomicInteger();
+
+    @Published private volatile boolean isThinning;
 
     /** Begins to make the files that are missing. */
     CatalogueUpkeep(
@@ -61,8 +78,10 @@ final class CatalogueUpkeep implements AutoCloseable {
             int bucketId,
             BucketIndex index,
             BucketReader reader,
-            RowFiles files) {
+            RowFiles files,
+            ExpiredRows expired) {
         this.device = device;
+        this.expired = expired;
         this.storeId = storeId;
         this.bucketId = bucketId;
         this.index = index;
@@ -70,7 +89,7 @@ final class CatalogueUpkeep implements AutoCloseable {
         this.files = files;
         String name = "the catalogue of bucket " + bucketId;
         IndexOptions options = index.options();
-        making = new BackgroundTask("making " + name, options.listing(), options, this::makeNext);
+        making = new BackgroundTask("making " + name, options.listing(), options, this::doNext);
         lanes = index.lanesFor(name, new Merges());
         index.onSealed(making::request);
         making.request();
@@ -86,6 +105,56 @@ final class CatalogueUpkeep implements AutoCloseable {
     /** Whether there may be events that have a table of the index and no file. */
     boolean isBehind() {
         return !filed.equals(index.tablesEnd());
+    }
+
+    /** Last failure, null once the work has succeeded. */
+    @Nullable String lastError() {
+        return making.lastError();
+    }
+
+    /** Has an action run once, on any thread, when files have changed. */
+    void onNextChange(Runnable action) {
+        waiter.set(action);
+    }
+
+    private void tellWaiter() {
+        Runnable action = waiter.getAndSet(null);
+        if (action != null) action.run();
+    }
+
+    /** Has these rows taken off, and deleted. */
+    void subtract(List<ExpiredRows.Id> ids) {
+        toSubtract.set(ids);
+        making.request();
+    }
+
+    private boolean doNext() throws IOException {
+        boolean hasMore = makeNext();
+        return thin() || hasMore;
+    }
+
+    /**
+     * Takes expired events off the files if that can be done now; true if files are missing then.
+     */
+    private boolean thin() throws IOException {
+        List<ExpiredRows.Id> asked = toSubtract.get();
+        if (asked.isEmpty()) return false;
+        isThinning = true;
+        if (merges.get() > 0) return false; // the last one asks again
+        try (RowFiles.Held held = files.hold()) {
+            if (!held.areAll() || !files.hasWhole(asked.getLast().segment())) return false;
+            List<ExpiredRows.Id> ids = expired.list().stream().filter(asked::contains).toList();
+            if (!new Thinning(device, files, expired, making::isClosed).run(ids, held.files())) {
+                filed = NOTHING;
+                return true;
+            }
+            toSubtract.compareAndSet(asked, List.of());
+            tellWaiter();
+            return false;
+        } finally {
+            isThinning = false;
+            lanes.request();
+        }
     }
 
     /** Makes the first file that is missing; false if there is nothing to do now. */
@@ -125,16 +194,29 @@ final class CatalogueUpkeep implements AutoCloseable {
         int segment = place.segment();
         RowFileId id = idOf(new SegmentRange(segment, segment)).ofPart(place.part(), isLast);
         if (id.isPart()) files.deletePartsFrom(place);
-        RowCursor rows;
+        EventRows rows;
         try (FrameCursor cursor = reader.cursor()) {
             rows = new SegmentRows(segment, making::isClosed).read(frames, cursor);
         }
-        write(id, rows, () -> pace);
+        if (!index.mayHaveExpired()) {
+            write(id, rows.cursor(), () -> pace);
+            return;
+        }
+        RowCursor marked;
+        try (RowFiles.Held held = files.hold()) {
+            if (!held.end().equals(place)) return; // an earlier one was dropped meanwhile
+            marked = Beginnings.marked(rows, held, _ -> false, reader);
+        } catch (CorruptCatalogueException e) {
+            replace(e);
+            return;
+        }
+        write(id, marked, () -> pace);
     }
 
     private void write(RowFileId id, RowCursor rows, Supplier<WritePace> pace) throws IOException {
         new RowFileWriter(device, making::isClosed).write(id, rows, pace);
         files.add(RowFile.open(device, id));
+        tellWaiter();
     }
 
     private RowFileId idOf(SegmentRange range) {
@@ -167,6 +249,19 @@ final class CatalogueUpkeep implements AutoCloseable {
 
         @Override
         public boolean merge(SegmentRange range, Supplier<WritePace> pace) throws IOException {
+            merges.incrementAndGet();
+            boolean isMerged = false;
+            try {
+                isMerged = !isThinning && mergeFiles(range, pace);
+                return isMerged;
+            } finally {
+                merges.decrementAndGet();
+                if (isThinning || (isMerged && !toSubtract.get().isEmpty())) making.request();
+            }
+        }
+
+        private boolean mergeFiles(SegmentRange range, Supplier<WritePace> pace)
+                throws IOException {
             try (RowFiles.Held held = files.hold()) {
                 if (held.end().segment() <= range.last()) return false; // one was dropped meanwhile
                 List<RowFile> inputs = RowFiles.within(range, held.files());

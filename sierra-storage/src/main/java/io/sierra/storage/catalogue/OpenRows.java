@@ -9,6 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
 /**
@@ -19,6 +20,7 @@ import java.util.function.IntPredicate;
 final class OpenRows {
     private final BucketReader reader;
     private final Map<Integer, Watermark> watermarks;
+    private final BooleanSupplier mayHaveExpired;
 
     /** Next sequence to read, by partition. */
     private final Map<Integer, Long> next;
@@ -32,8 +34,13 @@ final class OpenRows {
      * @param watermarks of the bucket's partitions
      * @param ends exclusive ends of the partitions that the files have
      */
-    OpenRows(BucketReader reader, Map<Integer, Watermark> watermarks, Map<Integer, Long> ends) {
+    OpenRows(
+            BucketReader reader,
+            Map<Integer, Watermark> watermarks,
+            Map<Integer, Long> ends,
+            BooleanSupplier mayHaveExpired) {
         this.reader = reader;
+        this.mayHaveExpired = mayHaveExpired;
         this.watermarks = watermarks;
         this.next = new HashMap<>(ends);
     }
@@ -47,8 +54,12 @@ final class OpenRows {
                 .sum();
     }
 
-    /** Reads the events of these partitions that were confirmed since the last call. */
-    synchronized void catchUp(IntPredicate partitions) throws IOException {
+    /**
+     * Reads the events of these partitions that were confirmed since the last call.
+     *
+     * @param files that these rows follow
+     */
+    synchronized void catchUp(IntPredicate partitions, RowFiles.Held files) throws IOException {
         EventRows added = new EventRows();
         Map<Integer, Long> ends = new HashMap<>();
         for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
@@ -68,7 +79,10 @@ final class OpenRows {
                             });
             ends.put(id, end);
         }
-        RowCursor sorted = added.cursor();
+        RowCursor sorted =
+                !ends.isEmpty() && mayHaveExpired.getAsBoolean()
+                        ? Beginnings.marked(added, files, rows::containsKey, reader)
+                        : added.cursor();
         for (Row row = sorted.next(); row != null; row = sorted.next()) {
             Row own = row.copy();
             rows.merge(own, own, Row::with);

@@ -112,6 +112,21 @@ final class Row implements Comparable<Row> {
         return value(RowKind.WEIGHT) & 1;
     }
 
+    /** Last version in the row of a stream. */
+    long lastVersion() {
+        return value(2);
+    }
+
+    /** Whether the row of a stream is the first one of it. */
+    boolean begins() {
+        return streams() == 1;
+    }
+
+    /** Changes the row of a stream that nobody else has yet. */
+    void setWeight(long events, boolean begins) {
+        setValue(RowKind.WEIGHT, 2 * events + (begins ? 1 : 0));
+    }
+
     /** Events that the row of a stream stands for. */
     long events() {
         return value(RowKind.WEIGHT) >>> 1;

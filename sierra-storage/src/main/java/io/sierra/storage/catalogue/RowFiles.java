@@ -44,6 +44,9 @@ final class RowFiles implements AutoCloseable {
     /** Oldest first, without overlaps; null before the directory was read. */
     @Published private volatile @Nullable List<RowFile> files;
 
+    /** Times that files have lost events. */
+    private long generation;
+
     private boolean closed;
 
     /**
@@ -59,8 +62,13 @@ final class RowFiles implements AutoCloseable {
         this.times = times;
     }
 
-    /** Files that are kept open until {@link #close}. */
-    record Held(List<RowFile> files) implements AutoCloseable {
+    /**
+     * Files that are kept open until {@link #close}.
+     *
+     * @param generation differs from that of files with the same ends and other events
+     * @param areAll false if there are others behind a gap
+     */
+    record Held(List<RowFile> files, long generation, boolean areAll) implements AutoCloseable {
         /** Place at which the first file is missing. */
         RowFileId.Place end() {
             return files.isEmpty() ? RowFileId.Place.FIRST : files.getLast().id().end();
@@ -90,13 +98,18 @@ final class RowFiles implements AutoCloseable {
         for (RowFile file : found) {
             var _ = file.tryRetain();
         }
-        return new Held(found);
+        return new Held(found, generation, found.size() == opened().size());
     }
 
     /** Ids of the files that are read; none before the first use. Takes no lock. */
     List<RowFileId> ids() {
         List<RowFile> known = files;
         return known == null ? List.of() : upToGap(known).stream().map(RowFile::id).toList();
+    }
+
+    /** Whether a segment is in a file that is read, and not in parts. */
+    boolean hasWhole(int segment) {
+        return ids().stream().anyMatch(id -> !id.isPart() && id.segments().contains(segment));
     }
 
     private static List<RowFile> upToGap(List<RowFile> files) {
@@ -133,6 +146,40 @@ final class RowFiles implements AutoCloseable {
         }
     }
 
+    /** Puts files in the places of those with the same names. */
+    synchronized void replace(List<RowFile> written) throws IOException {
+        if (closed) {
+            written.forEach(RowFile::release);
+            return;
+        }
+        List<RowFile> next = new ArrayList<>(opened());
+        List<RowFile> unwanted = new ArrayList<>();
+        for (RowFile file : written) {
+            int at = next.stream().map(RowFile::id).toList().indexOf(file.id());
+            if (at < 0) unwanted.add(file); // the old one was dropped meanwhile
+            else next.set(at, file).release();
+        }
+        files = next;
+        generation++;
+        delete(unwanted);
+    }
+
+    /** Drops for good all files from that of a segment on; returns where the first one began. */
+    synchronized int dropFrom(int segment) throws IOException {
+        if (closed) throw new IOException("the store is closed");
+        List<RowFile> next = new ArrayList<>(opened());
+        List<RowFile> dropped = within(new SegmentRange(segment, Integer.MAX_VALUE), next);
+        for (RowFile file : dropped.reversed()) device.delete(file.id().path());
+        device.syncDirectory(RowFileId.directory(bucketId));
+        next.removeAll(dropped);
+        files = next;
+        generation++;
+        dropped.forEach(RowFile::release);
+        return dropped.isEmpty()
+                ? segment
+                : Math.min(segment, dropped.getFirst().id().firstSegment());
+    }
+
     /** Drops a file that is damaged, with all parts of its segment: others would end elsewhere. */
     synchronized void drop(CorruptCatalogueException e) throws IOException {
         if (closed || opened().stream().noneMatch(file -> file.id().equals(e.id()))) return;
@@ -141,6 +188,7 @@ final class RowFiles implements AutoCloseable {
         List<RowFile> dropped = within(e.id().segments(), next);
         next.removeAll(dropped);
         files = next;
+        generation++;
         delete(dropped);
     }
 

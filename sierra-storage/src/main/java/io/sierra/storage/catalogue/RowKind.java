@@ -2,6 +2,9 @@ package io.sierra.storage.catalogue;
 
 /** Kind of a row. Rows are sorted by this first. */
 enum RowKind {
+    /** Segment {@code number}: how many of its events have expired, and are in no other row. */
+    EXPIRED(6, 1),
+
     /** Segment {@code number}: times of its earliest and its latest event. */
     SEGMENT(0, 2),
 
@@ -26,7 +29,10 @@ enum RowKind {
     /** Streams that begin in earlier blocks of the file, and their events: see {@link RowSums}. */
     SUM(5, 2);
 
-    /** Value of a stream's row: twice the events that it stands for, plus 1 if it begins here. */
+    /**
+     * Value of a stream's row: twice the events that it stands for, plus 1 if it begins here: if no
+     * earlier file has a row of the stream.
+     */
     static final int WEIGHT = 4;
 
     private final int code;
@@ -37,9 +43,14 @@ enum RowKind {
         this.valueCount = valueCount;
     }
 
-    /** Number of the kind in a file; they ascend. */
+    /** Number of the kind in a file. */
     int code() {
         return code;
+    }
+
+    /** Number that ascends with the order of the kinds. */
+    int rank() {
+        return this == EXPIRED ? 0 : code + 1;
     }
 
     int valueCount() {
@@ -55,6 +66,7 @@ enum RowKind {
             case 3 -> DAY;
             case 4 -> STREAM;
             case 5 -> SUM;
+            case 6 -> EXPIRED;
             default -> throw new IllegalArgumentException("there is no row of kind " + code);
         };
     }
@@ -70,8 +82,9 @@ enum RowKind {
                 add(row, older, 1);
                 add(row, older, 2);
             }
-            case NAME, DAY -> add(row, older, 0);
-            case STREAM -> add(row, older, WEIGHT);
+            case EXPIRED, NAME, DAY -> add(row, older, 0);
+            case STREAM ->
+                    row.setWeight(row.events() + older.events(), row.begins() || older.begins());
             case SUM -> throw new IllegalStateException("sums are of one file");
         }
     }

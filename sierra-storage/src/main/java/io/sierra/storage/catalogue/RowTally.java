@@ -55,7 +55,7 @@ final class RowTally {
             case PARTITION -> tally.add(row.value(2), row.value(1));
             case NAME -> tally.addName(row.name(), row.value(0));
             case DAY -> tally.addDay(row.day(), row.value(0));
-            case SEGMENT, STREAM, SUM ->
+            case EXPIRED, SEGMENT, STREAM, SUM ->
                     throw new IllegalStateException(row.kind() + " is not counted");
         }
     }
@@ -79,6 +79,15 @@ final class RowTally {
                 tally.add(sign * row.value(0), sign * row.value(1));
             }
         }
+    }
+
+    /** Whether a row is of a partition that is counted. */
+    boolean wants(Row row) {
+        return partitions.test(row.partitionId());
+    }
+
+    void subtract(long streams, long events) {
+        tally.add(-streams, -events);
     }
 
     EventCounts counts() throws CountRefusedException {

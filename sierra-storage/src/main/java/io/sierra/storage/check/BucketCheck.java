@@ -1,5 +1,6 @@
 package io.sierra.storage.check;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.check.Finding.Kind;
 import io.sierra.storage.check.Finding.Loss;
 import io.sierra.storage.index.FrameLocation;
@@ -31,8 +32,13 @@ final class BucketCheck implements LogWalk.Listener {
     private final int bucketId;
     private final CheckListener listener;
     private final LogCheck logs;
+    private final GoneEvents gone;
     private LogWalk walk;
     private final Set<Integer> outOfService = new HashSet<>();
+
+    /** Partitions with accepted losses, among which orders may be. */
+    private final Set<Integer> withLosses = new HashSet<>();
+
     private int lastSegment;
 
     /** Whether nothing is lost in the segment that is being read. */
@@ -67,6 +73,7 @@ final class BucketCheck implements LogWalk.Listener {
         this.files = files;
         this.bucketId = bucketId;
         this.indexes = indexes;
+        this.gone = indexes == null ? new GoneEvents() : indexes.gone();
         this.running = running;
         this.listener = listener;
         this.logs = new LogCheck(files, bucketId);
@@ -90,12 +97,13 @@ final class BucketCheck implements LogWalk.Listener {
         long streams = 0;
         if (indexes != null) {
             streams = indexes.end(logs);
+            reportUnordered(list.size());
         } else {
             verifyRuns();
         }
         logs.end().forEach(listener::found);
         files.damageNotes(bucketId).forEach(this::tellNote);
-        return new CheckCounts(1, segments, frames, events, streams, bytes);
+        return counts(streams);
     }
 
     CheckCounts run(int segmentNumber) throws IOException {
@@ -116,7 +124,33 @@ final class BucketCheck implements LogWalk.Listener {
             }
             logs.end().forEach(listener::found);
         }
-        return new CheckCounts(1, segments, frames, events, 0, bytes);
+        return counts(/* streams= */ 0);
+    }
+
+    private CheckCounts counts(long streams) {
+        return new CheckCounts(
+                1, segments, frames, events - gone.marked(), streams, bytes, gone.count());
+    }
+
+    /**
+     * Reports gone frames that no order accounts for. A replica may get them before their order,
+     * and a server may have given one in a segment that was not read.
+     */
+    private void reportUnordered(int segmentsRead) throws IOException {
+        if (gone.withoutOrder().isEmpty()
+                || files.meta().features().contains(Features.REPLICAS)
+                || (running && files.segments(bucketId).size() > segmentsRead)) {
+            return;
+        }
+        gone.withoutOrder()
+                .forEach((partitionId, location) -> {
+                    if (walk.isWhole(partitionId) && !withLosses.contains(partitionId)) {
+                        logs.onProblem(
+                                location,
+                                "events of partition %d are gone, but no order has let them expire"
+                                        .formatted(partitionId));
+                    }
+                });
     }
 
     /** A note is a finding of its own if the damage that it tells of has not been met. */
@@ -268,7 +302,9 @@ final class BucketCheck implements LogWalk.Listener {
         if (frame.kind().isLogEntry()) {
             isWhole &= isOfBucket(frame, frame.partitionId());
         }
+        gone.onFrame(frame);
         if (frame.kind() == FrameKind.LOST) {
+            withLosses.add(frame.partitionId());
             Loss loss = new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
             listener.noted(
                     "%s at offset %d: lost, as was accepted: %s"
@@ -305,6 +341,7 @@ final class BucketCheck implements LogWalk.Listener {
 
     @Override
     public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+        gone.onConfirmed(partitionId, entry);
         if (contents != null) {
             entry.addTo(contents, partitionId);
         } else if (entry.lost() == null) {

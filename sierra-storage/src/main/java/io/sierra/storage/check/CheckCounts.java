@@ -5,10 +5,23 @@ package io.sierra.storage.check;
  *
  * @param streams by partition: the same name in two partitions is two streams
  * @param bytes of files that were read
+ * @param gone events that have expired; they are not among the others
  */
 public record CheckCounts(
-        long buckets, long segments, long frames, long events, long streams, long bytes) {
+        long buckets,
+        long segments,
+        long frames,
+        long events,
+        long streams,
+        long bytes,
+        long gone) {
     public static final CheckCounts NONE = new CheckCounts(0, 0, 0, 0, 0, 0);
+
+    /** Counts without expired events. */
+    public CheckCounts(
+            long buckets, long segments, long frames, long events, long streams, long bytes) {
+        this(buckets, segments, frames, events, streams, bytes, /* gone= */ 0);
+    }
 
     /** Both together. */
     public CheckCounts plus(CheckCounts other) {
@@ -18,6 +31,7 @@ public record CheckCounts(
                 frames + other.frames,
                 events + other.events,
                 streams + other.streams,
-                bytes + other.bytes);
+                bytes + other.bytes,
+                gone + other.gone);
     }
 }

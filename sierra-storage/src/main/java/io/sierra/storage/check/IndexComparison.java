@@ -1,6 +1,7 @@
 package io.sierra.storage.check;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.Features;
 import io.sierra.storage.check.Finding.Kind;
 import io.sierra.storage.check.Finding.LostVersions;
 import io.sierra.storage.index.Bookmarks;
@@ -21,6 +22,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -45,9 +47,10 @@ final class IndexComparison implements AutoCloseable {
     private final long heapBytes;
     private final Sources sources;
     private final Set<StreamKey> reported = new HashSet<>();
+    private final GoneEvents gone = new GoneEvents();
     private final RunComparison runs;
 
-    /** Events that are lost for good, by segment. */
+    /** Events that are gone, or lost for good, up to and in each segment that has some. */
     private final NavigableMap<Integer, Long> acceptedEvents = new TreeMap<>();
 
     /** Index of the segment that was begun last. */
@@ -79,7 +82,12 @@ final class IndexComparison implements AutoCloseable {
         this.listener = listener;
         this.check = new IndexCheck(files.device(), SegmentId.bucketDirectory(bucketId));
         this.sources = new Sources(check);
-        this.runs = new RunComparison(files, bucketId, check, sources, running, listener);
+        this.runs = new RunComparison(files, bucketId, check, sources, gone, running, listener);
+    }
+
+    /** Expired events, of which the caller tells it. */
+    GoneEvents gone() {
+        return gone;
     }
 
     static Finding findingOf(StoreFiles files, Problem problem) {
@@ -114,10 +122,19 @@ final class IndexComparison implements AutoCloseable {
                 whole
                         ? check.compareSegment(index, dataEnd)
                         : check.verifyChecksums(new Run(segment, segment), listener::read);
+        boolean isSource = whole && problems.isEmpty() && addFiles(segment);
         if (whole) {
             runs.note(index);
+            if (gone.hasGoneFrames(segment) && !problems.stream().allMatch(Problem::missing)) {
+                problems = check.compareStale(index);
+            }
         }
-        boolean isSource = whole && problems.isEmpty() && addFiles(segment);
+        if ((running || !problems.stream().allMatch(Problem::missing))
+                && gone.isRewritten(files, files.segment(bucketId, segment))) {
+            // Its index may be newer than the frames that were read, and lack any of their events.
+            problems = check.verifyChecksums(new Run(segment, segment), _ -> {});
+            noteLost(segment, dataEnd);
+        }
         boolean isInRun = runs.covers(segment);
         if (isInRun || problems.stream().noneMatch(Problem::missing)) {
             reportMissing(); // later ones have been written
@@ -166,9 +183,14 @@ final class IndexComparison implements AutoCloseable {
         listener.badIndex(bucketId, bad.segments().firstSegment(), bad.segments().lastSegment());
     }
 
-    /** Notes the number of events that are lost in a segment, which was accepted. */
+    /** Notes events of the newest segment that are gone, or whose loss was accepted. */
     void noteLost(int segment, long events) {
-        acceptedEvents.merge(segment, events, Long::sum);
+        acceptedEvents.put(segment, acceptedUpTo(segment) + events);
+    }
+
+    private long acceptedUpTo(int segment) {
+        Map.Entry<Integer, Long> last = acceptedEvents.floorEntry(segment);
+        return last == null ? 0 : last.getValue();
     }
 
     /** Takes the index of the open segment, which has no files. */
@@ -224,6 +246,7 @@ final class IndexComparison implements AutoCloseable {
         runs.compareAll();
         VersionGaps gaps = new VersionGaps(logs);
         sources.forEachStream(gaps, listener::read);
+        gaps.endStream();
         sources.forEachEqualId(this::checkPair, listener::read);
         return gaps.streams;
     }
@@ -257,8 +280,10 @@ final class IndexComparison implements AutoCloseable {
 
         @Override
         public void stream(Sources.StreamPiece piece) throws IOException {
-            if (streams == 0 || piece.keyHigh() != keyHigh || piece.keyLow() != keyLow) {
-                streams++;
+            if (lastLocation == FrameLocation.NONE
+                    || piece.keyHigh() != keyHigh
+                    || piece.keyLow() != keyLow) {
+                endStream();
                 keyHigh = piece.keyHigh();
                 keyLow = piece.keyLow();
                 next = 0;
@@ -269,6 +294,24 @@ final class IndexComparison implements AutoCloseable {
             }
             next = piece.firstVersion() + piece.count();
             lastLocation = piece.location(piece.count() - 1);
+        }
+
+        /** Counts the stream so far, unless all of it has expired. */
+        void endStream() throws IOException {
+            if (lastLocation == FrameLocation.NONE) {
+                return;
+            }
+            StreamKey key = new StreamKey(keyHigh, keyLow);
+            Function<FrameReader, @Nullable Boolean> isLast =
+                    event ->
+                            event.streamVersion() == next - 1
+                                    && !event.isExpired()
+                                    && StreamKey.of(event.streamId(), event.partitionId())
+                                            .equals(key);
+            if (!gone.mayHaveDeadKeys(FrameLocation.segmentNumber(lastLocation))
+                    || eventsAt(lastLocation, isLast).contains(true)) {
+                streams++;
+            }
         }
 
         private void onGap(StreamKey key, long actual, long location) throws IOException {
@@ -296,12 +339,7 @@ final class IndexComparison implements AutoCloseable {
     private long acceptedLosses(long after, long before) {
         int first = after == FrameLocation.NONE ? 0 : FrameLocation.segmentNumber(after);
         int last = FrameLocation.segmentNumber(before);
-        return acceptedEvents
-                .subMap(Math.min(first, last), true, Math.max(first, last), true)
-                .values()
-                .stream()
-                .mapToLong(Long::longValue)
-                .sum();
+        return acceptedUpTo(Math.max(first, last)) - acceptedUpTo(Math.min(first, last) - 1);
     }
 
     /** A frame with an event of a stream. */
@@ -328,7 +366,11 @@ final class IndexComparison implements AutoCloseable {
         List<EventAt> later = location == laterLocation ? events : eventsAt(laterLocation);
         for (EventAt event : events) {
             for (EventAt other : later) {
-                if (event.isOtherOfSameId(other)) {
+                // A replica may still have an event whose id the leader has forgotten.
+                boolean mayBeForgotten =
+                        files.meta().features().contains(Features.REPLICAS)
+                                && gone.mayHaveExpired(event.partitionId(), event.sequence());
+                if (event.isOtherOfSameId(other) && !mayBeForgotten) {
                     reportTwice(event, other);
                     return;
                 }
@@ -352,13 +394,15 @@ final class IndexComparison implements AutoCloseable {
         return eventsAt(
                 location,
                 event ->
-                        new EventAt(
-                                event.file(),
-                                event.fileOffset(),
-                                event.partitionId(),
-                                event.partitionSequence(),
-                                event.eventIdMostSignificantBits(),
-                                event.eventIdLeastSignificantBits()));
+                        event.isExpired()
+                                ? null
+                                : new EventAt(
+                                        event.file(),
+                                        event.fileOffset(),
+                                        event.partitionId(),
+                                        event.partitionSequence(),
+                                        event.eventIdMostSignificantBits(),
+                                        event.eventIdLeastSignificantBits()));
     }
 
     /** What a function makes of the events in a frame, but for nulls; nothing if it is damaged. */

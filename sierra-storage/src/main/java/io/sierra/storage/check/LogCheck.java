@@ -106,6 +106,11 @@ final class LogCheck {
         addAt(FrameLocation.pack(frame.segment().segmentNumber(), frame.fileOffset()), problem);
     }
 
+    /** The same for the frame at a {@link FrameLocation}. */
+    void onProblem(long location, String problem) {
+        addAt(location, problem);
+    }
+
     private OpenFinding addAt(long location, String problem) {
         return add(
                 location,

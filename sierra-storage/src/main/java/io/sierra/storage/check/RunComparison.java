@@ -2,6 +2,7 @@ package io.sierra.storage.check;
 
 import io.sierra.storage.index.CheckedRun;
 import io.sierra.storage.index.IndexCheck;
+import io.sierra.storage.index.LiveEntries;
 import io.sierra.storage.index.ScannedIndex;
 import io.sierra.storage.index.SegmentDigests;
 import io.sierra.storage.index.Sources;
@@ -17,10 +18,14 @@ import java.util.stream.Stream;
 
 /** Compares the runs of a bucket with the frames of their segments, see {@link SegmentDigests}. */
 final class RunComparison {
+    /** Looks at a run that seems bad: a server may replace its files during one. */
+    private static final int ATTEMPTS = 3;
+
     private final StoreFiles files;
     private final int bucketId;
     private final IndexCheck check;
     private final Sources sources;
+    private final GoneEvents gone;
     private final boolean running;
     private final CheckListener listener;
 
@@ -44,19 +49,38 @@ final class RunComparison {
             int bucketId,
             IndexCheck check,
             Sources sources,
+            GoneEvents gone,
             boolean running,
             CheckListener listener) {
         this.files = files;
         this.bucketId = bucketId;
         this.check = check;
         this.sources = sources;
+        this.gone = gone;
         this.running = running;
         this.listener = listener;
     }
 
     /** Notes the index of a segment's frames, of which none is lost. */
     void note(ScannedIndex index) throws IOException {
-        digests.put(index.segmentNumber(), SegmentDigests.of(index));
+        int segment = index.segmentNumber();
+        long digest = SegmentDigests.of(index);
+        digests.put(segment, digest);
+        if (!gone.hasGoneFrames(segment)) return;
+        for (IndexCheck.Run run : runsOf(segment)) { // which may be stale: no digest tells then
+            CheckedRun checked = open(run).orElse(null);
+            if (checked != null
+                    && !checked.has(segment, digest)
+                    && !bad.contains(run)
+                    && !LiveEntries.areIn(checked, index)
+                    && !isRewritten(segment)) {
+                report(run, check.differenceOf(checked.segments(), segment));
+            }
+        }
+    }
+
+    private boolean isRewritten(int segment) throws IOException {
+        return gone.isRewritten(files, files.segment(bucketId, segment));
     }
 
     /** Whether there is a run of a segment, good or bad: the segment needs no files then. */
@@ -84,7 +108,12 @@ final class RunComparison {
             CheckedRun checked = open(run).orElse(null);
             for (int segment = run.firstSegment(); segment <= run.lastSegment(); segment++) {
                 Long digest = digests.get(segment);
-                if (checked != null && digest != null && !checked.has(segment, digest)) {
+                if (checked != null
+                        && digest != null
+                        && !checked.has(segment, digest)
+                        && !bad.contains(run)
+                        && !gone.hasGoneFrames(segment)
+                        && !isRewritten(segment)) {
                     report(run, check.differenceOf(checked.segments(), segment));
                     break;
                 }
@@ -105,6 +134,12 @@ final class RunComparison {
         if (known != null) return known;
         List<IndexCheck.Problem> problems = new ArrayList<>();
         known = Optional.ofNullable(check.open(run, sources, problems, listener::read));
+        for (int i = 1;
+                i < ATTEMPTS && running && !problems.stream().allMatch(IndexCheck.Problem::missing);
+                i++) {
+            problems.clear();
+            known = Optional.ofNullable(check.open(run, sources, problems, _ -> {}));
+        }
         for (IndexCheck.Problem problem : problems) {
             if (!problem.missing()) {
                 report(run, problem);

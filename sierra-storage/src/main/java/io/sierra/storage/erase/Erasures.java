@@ -3,8 +3,11 @@ package io.sierra.storage.erase;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
+import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
  * Erasures and expiries of a bucket that readers follow although the bytes may still be in its
@@ -121,6 +124,31 @@ public final class Erasures {
             }
         }
         return false;
+    }
+
+    /** Whether one of them may let events of a stream expire. */
+    public boolean mayExpire(StreamId stream, int partitionId) {
+        return trimmed.containsKey(stream)
+                || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
+                        .anyMatch(order -> order.covers(stream));
+    }
+
+    /** Whether any of them lets events expire. */
+    public boolean hasExpiries() {
+        return !trimmed.isEmpty() || !prefixes.isEmpty();
+    }
+
+    /** Streams that they trim; a view. */
+    public Set<StreamId> trimmedStreams() {
+        return Collections.unmodifiableSet(trimmed.keySet());
+    }
+
+    /** Prefixes whose events they let expire. */
+    public Set<String> expiringPrefixes() {
+        return prefixes.values().stream()
+                .flatMap(orders -> orders.values().stream())
+                .map(PrefixOrder::prefix)
+                .collect(Collectors.toSet());
     }
 
     private static boolean isAmong(

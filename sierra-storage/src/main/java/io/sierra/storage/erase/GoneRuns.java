@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +76,11 @@ public final class GoneRuns {
     public GoneRuns(IntPredicate partitions, LastVersions lastVersions) {
         this.partitions = partitions;
         this.lastVersions = lastVersions;
+    }
+
+    /** Whether the segment has gone frames once it is as planned. */
+    public boolean hasRuns() {
+        return IntStream.range(0, count()).anyMatch(number -> get(number, LAST_INDEX) != NO_RUN);
     }
 
     /** Whether a partition may get runs. */

@@ -29,6 +29,10 @@ final class PrefixOrder {
         }
     }
 
+    String prefix() {
+        return new String(prefix, StandardCharsets.UTF_8);
+    }
+
     long number() {
         return order.number();
     }

@@ -44,26 +44,7 @@ public final class CheckedRun {
 
     /** The event entries of the segments that are used. */
     EventCursor events() {
-        EventCursor all = new EventIndexFile(file(IndexKind.EVENT)).cursor();
-        return new EventCursor() {
-            @Override
-            public boolean next() throws IOException {
-                while (all.next()) {
-                    if (isUsed(FrameLocation.segmentNumber(all.location()))) return true;
-                }
-                return false;
-            }
-
-            @Override
-            public long hash() {
-                return all.hash();
-            }
-
-            @Override
-            public long location() {
-                return all.location();
-            }
-        };
+        return new ChosenEvents(new EventIndexFile(file(IndexKind.EVENT)).cursor(), this::isUsed);
     }
 
     /** The series entries of the segments that are used. */

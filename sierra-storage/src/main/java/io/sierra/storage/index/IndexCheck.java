@@ -104,6 +104,30 @@ public final class IndexCheck {
                 index.segmentNumber(), id -> index.write(comparing(_ -> {}), id, dataLengthBytes));
     }
 
+    /** Checks files of a sealed segment that may be stale, see {@link LiveEntries}. */
+    public List<Problem> compareStale(ScannedIndex index) throws IOException {
+        int segment = index.segmentNumber();
+        SegmentRange range = new SegmentRange(segment, segment);
+        List<Problem> problems = verifyChecksums(range, IndexFileId.NO_PART, _ -> {});
+        if (!problems.isEmpty()) return problems;
+        try (Sources sources = new Sources(this)) {
+            for (IndexFile file : sources.map(device, range, IndexFileId.NO_PART).values()) {
+                if (!LiveEntries.areIn(file, index)) {
+                    problems.add(
+                            problem(
+                                    file.header().id(),
+                                    0,
+                                    "lacks entries of the frames in segment " + segment));
+                }
+            }
+        } catch (NoSuchFileException _) {
+            problems.add(missing(idOf(IndexKind.EVENT, segment, segment)));
+        } catch (CorruptIndexException e) {
+            problems.add(problem(e.file(), 0, String.valueOf(e.getMessage())));
+        }
+        return problems;
+    }
+
     private List<Problem> compareSegment(int segment, Writing writing) throws IOException {
         List<Problem> problems = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {

@@ -4,12 +4,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces tables that are in use: by merged ones, and by rebuilt ones if they turn out bad. These
- * exclude each other, so no file is deleted that a rebuild needs; nothing else waits.
+ * Replaces tables that are in use: by merged ones, and by rebuilt ones if they are bad or stale.
+ * These exclude each other, so no file is deleted that a rebuild needs; nothing else waits.
  *
  * <p>A bad run gives way to the indexes of its segments, most of which have to be rebuilt, and is
  * merged again in the background.
@@ -19,10 +20,12 @@ final class IndexReplacer {
 
     private final TableStore store;
     private final Snapshots snapshots;
+    private final RenewedSegments renewed;
 
     IndexReplacer(TableStore store, Snapshots snapshots) {
         this.store = store;
         this.snapshots = snapshots;
+        this.renewed = new RenewedSegments(store);
     }
 
     /**
@@ -33,13 +36,46 @@ final class IndexReplacer {
         snapshots.merge(store.withoutParts(joined));
     }
 
+    /**
+     * Makes the index of a sealed segment again; in a run it is used when that is written again.
+     */
+    synchronized void renew(int segment) throws IOException {
+        SealedTable fresh = store.renew(segment);
+        renewed.add(segment);
+        snapshots.peek().wholeTables().stream()
+                .filter(table -> table.segments().equals(fresh.segments()))
+                .findFirst()
+                .ifPresentOrElse(stale -> snapshots.repair(stale, List.of(fresh)), fresh::discard);
+    }
+
+    /** Segments of a range whose entries in a run are stale. */
+    synchronized Set<Integer> staleIn(SegmentRange range) throws IOException {
+        renewed.findBeside(snapshots.peek().wholeTables());
+        return renewed.within(range);
+    }
+
+    /** Tables that a merge of these segments has to prefer to its inputs. */
+    synchronized RenewedSegments.Held holdRenewed(SegmentRange range) throws IOException {
+        renewed.findBeside(snapshots.peek().wholeTables());
+        return renewed.hold(range);
+    }
+
     /** Puts a run in the place of its inputs, which readers of an older snapshot may still read. */
-    synchronized void useRun(SealedTable run, List<SealedTable> inputs) throws IOException {
-        snapshots.merge(run);
-        for (SealedTable input : inputs) {
-            if (!input.isOfOneSegment()) store.deleteRun(input.segments());
+    synchronized void useRun(SealedTable run, List<SealedTable> inputs, RenewedSegments.Held merged)
+            throws IOException {
+        SegmentRange range = run.segments();
+        if (inputs.size() == 1 && !snapshots.peek().tables().containsAll(inputs)) {
+            run.discard(); // the stale one was found bad meanwhile, and their directory was deleted
+            store.deleteRun(range);
+            return;
         }
-        store.deleteSegments(run.segments());
+        snapshots.merge(run);
+        renewed.onMerged(range, merged);
+        for (SealedTable input : inputs) {
+            if (!input.isOfOneSegment() && !input.segments().equals(range))
+                store.deleteRun(input.segments());
+        }
+        store.deleteSegments(range, renewed::contains);
     }
 
     /**
@@ -53,9 +89,12 @@ final class IndexReplacer {
         try {
             Optional<SealedTable> table =
                     snapshot.tables().stream().filter(t -> t.has(bad.seen())).findFirst();
-            if (table.isEmpty()) return false;
+            int segment = bad.file().firstSegment();
+            boolean isRenewed = bad.file().isOfOneSegment() && renewed.contains(segment);
+            if (table.isEmpty() && !isRenewed) return false;
             log.warn("rebuilding: {}", bad.getMessage());
-            replace(table.get());
+            if (table.isPresent()) replace(table.get());
+            else rebuild(segment).discard(); // beside a run
             return true;
         } finally {
             snapshot.release();

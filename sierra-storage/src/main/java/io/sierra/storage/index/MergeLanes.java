@@ -37,6 +37,9 @@ public final class MergeLanes implements AutoCloseable {
 
         /** Merges the files of these segments; false if that is not to be done now. */
         boolean merge(SegmentRange range, Supplier<WritePace> pace) throws IOException;
+
+        /** Notes that a merge has ended, so that its segments are free for others. */
+        default void onMerged() {}
     }
 
     /** A merge of segments that no other merge has. */
@@ -186,7 +189,10 @@ public final class MergeLanes implements AutoCloseable {
     }
 
     private boolean afterMerge(boolean isMerged) {
-        if (isMerged) request();
+        if (isMerged) {
+            request();
+            files.onMerged();
+        }
         return isMerged;
     }
 

@@ -115,7 +115,7 @@ public final class ScannedIndex implements AutoCloseable {
         if (parts.isEmpty()) {
             writing.write(id, rest, dataLengthBytes);
         } else {
-            if (rest.partitions().count() > 0 || rest.eventCount() > 0) writePart();
+            if (rest.partitions().count() > 0 || rest.streams().count() > 0) writePart();
             writing.write(id, filesOf(id.kind()), dataLengthBytes);
         }
     }

@@ -52,6 +52,11 @@ public interface SegmentEvents {
         return UNKNOWN_LENGTH;
     }
 
+    /** Whether events may have expired, so that indexes may be stale. Any thread. */
+    default boolean mayHaveExpired() {
+        return false;
+    }
+
     /** Approximate number of bytes that {@link #replay} reads; 0 if it is unknown. */
     default long replayBytes(int segmentNumber) throws IOException {
         return 0;

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * part       old bookmarks from its number on go; its files; its bookmark
  * segment    its files; those of its parts go; then it is used
  * run        its files, read back; then it is used; the tables in it go
+ * renewed    each of its files takes the name of the stale one, which may be used as well
  * </pre>
  */
 final class TableStore {
@@ -149,7 +151,7 @@ final class TableStore {
     SealedTable rebuild(int segment, Part part, LongConsumer readBytes) throws IOException {
         SealedTable table;
         if (part.isWhole()) {
-            table = new Rebuild(segment).run(readBytes);
+            table = new Rebuild(segment, WritePace.PROMPT).run(readBytes);
         } else {
             OpenIndex index = new OpenIndex(segment, part);
             long end = replay(segment, part, index, readBytes);
@@ -159,13 +161,25 @@ final class TableStore {
         return table;
     }
 
+    /** Makes the index of a segment again that has lost expired events. Nothing was bad. */
+    SealedTable renew(int segment) throws IOException {
+        return new Rebuild(segment, WritePace.STEADY).run(_ -> {});
+    }
+
+    /** See {@link SegmentEvents#mayHaveExpired}. */
+    boolean mayBeStale() {
+        return frames.mayHaveExpired();
+    }
+
     /** Index of a whole segment, of which only the last events are on the heap. */
     private final class Rebuild {
         private final int segment;
         private final List<SealedTable> written = new ArrayList<>();
+        private final WritePace pace;
         private OpenIndex index;
 
-        Rebuild(int segment) {
+        Rebuild(int segment, WritePace pace) {
+            this.pace = pace;
             this.segment = segment;
             this.index = new OpenIndex(segment);
         }
@@ -175,10 +189,10 @@ final class TableStore {
                 long end = replay(segment, Part.WHOLE, this::add, readBytes);
                 SealedTable table;
                 if (written.isEmpty()) {
-                    table = write(index, Part.WHOLE, end, () -> WritePace.PROMPT);
+                    table = write(index, Part.WHOLE, end, () -> pace);
                 } else {
                     writePart(end);
-                    table = join(written, () -> WritePace.PROMPT);
+                    table = join(written, () -> pace);
                 }
                 return withoutParts(table);
             } catch (UncheckedIOException e) {
@@ -199,7 +213,7 @@ final class TableStore {
 
         private void writePart(long end) throws IOException {
             if (written.isEmpty()) deleteParts(segment);
-            written.add(write(index, Part.temporary(written.size()), end, () -> WritePace.PROMPT));
+            written.add(write(index, Part.temporary(written.size()), end, () -> pace));
             index = new OpenIndex(segment);
         }
     }
@@ -285,26 +299,46 @@ final class TableStore {
      * Merges tables that cover a range into a run. If it is to take the place of segments' files,
      * it is read back and compared with its inputs.
      *
+     * @param renewed tables of segments of which the inputs may be stale
      * @param brokenOff asked now and then; the merge fails once it is true
      * @param pace asked for again and again
      */
     SealedTable writeRun(
             SegmentRange range,
             List<SealedTable> inputs,
+            List<SealedTable> renewed,
             BooleanSupplier brokenOff,
             Supplier<WritePace> pace)
             throws IOException {
         BooleanSupplier isEnded = () -> cancelled.getAsBoolean() || brokenOff.getAsBoolean();
         device.createDirectories(directory(range));
-        write(new IndexWriting(device, isEnded, pace), range, inputs, 0);
+        writeRun(new IndexWriting(device, isEnded, pace), range, inputs, renewed);
         if (!segmentsWithFiles(range).isEmpty()) {
-            write(
+            writeRun(
                     new IndexWriting(new ComparingDevice(device, _ -> {}), isEnded),
                     range,
                     inputs,
-                    0);
+                    renewed);
         }
         return openNew(range, Part.WHOLE);
+    }
+
+    private void writeRun(
+            IndexWriting writing,
+            SegmentRange range,
+            List<SealedTable> inputs,
+            List<SealedTable> renewed)
+            throws IOException {
+        for (IndexKind kind : IndexKind.values()) {
+            writing.writeRun(
+                    fileOf(range, IndexFileId.NO_PART, kind),
+                    filesOf(inputs, kind),
+                    filesOf(renewed, kind));
+        }
+    }
+
+    private static List<IndexFile> filesOf(List<SealedTable> tables, IndexKind kind) {
+        return tables.stream().map(table -> table.file(kind)).toList();
     }
 
     private void write(
@@ -314,8 +348,10 @@ final class TableStore {
             long dataLengthBytes)
             throws IOException {
         for (IndexKind kind : IndexKind.values()) {
-            List<IndexFile> files = inputs.stream().map(table -> table.file(kind)).toList();
-            writing.write(fileOf(range, IndexFileId.NO_PART, kind), files, dataLengthBytes);
+            writing.write(
+                    fileOf(range, IndexFileId.NO_PART, kind),
+                    filesOf(inputs, kind),
+                    dataLengthBytes);
         }
     }
 
@@ -340,8 +376,9 @@ final class TableStore {
     }
 
     /** Deletes the index files of segments that a run covers. */
-    void deleteSegments(SegmentRange run) throws IOException {
+    void deleteSegments(SegmentRange run, IntPredicate isKept) throws IOException {
         for (int segment : segmentsWithFiles(run)) {
+            if (isKept.test(segment)) continue;
             String directory = directory(rangeOf(segment));
             for (String name : device.list(directory)) {
                 if (isIndexFile(name)) device.delete(directory + "/" + name);
@@ -351,7 +388,7 @@ final class TableStore {
         }
     }
 
-    private List<Integer> segmentsWithFiles(SegmentRange range) throws IOException {
+    List<Integer> segmentsWithFiles(SegmentRange range) throws IOException {
         List<Integer> segments = new ArrayList<>();
         for (int segment = range.first(); segment <= range.last(); segment++) {
             List<String> names = device.list(directory(rangeOf(segment)));

@@ -16,6 +16,8 @@
  * a file is missing or bad at a start  the same file, from the frames          TableRecovery, index-rebuild
  * a look-up, a merge or the scrub      the same file, from the frames          IndexReplacer, their own thread
  *   has met a bad one
+ * expired events have left a segment   its files, from the frames              IndexReplacer, index-rebuild
+ * half of a run is of such segments    the run, from itself and their files    Merger, index-long
  * </pre>
  *
  * <h2>Reads</h2>

@@ -13,6 +13,7 @@ import io.sierra.storage.index.Prefetch;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
@@ -69,6 +70,38 @@ public final class BucketReader {
     /** Sets the lister of streams. */
     public void listBy(StreamLister newLister) {
         lister = newLister;
+    }
+
+    /** Orders that its reads follow. */
+    public Erasures erasures() {
+        return erasures;
+    }
+
+    /**
+     * Whether the files have a version of a stream before a sequence, and not as expired: orders do
+     * not count. False also if only an archive could tell, or damage is in the way.
+     */
+    public boolean isStoredBefore(
+            FrameCursor cursor, int partitionId, StreamId streamId, long version, long endSequence)
+            throws IOException {
+        FoundEvent found = new FoundEvent();
+        if (version < 0
+                || lastVersionUpTo(StreamKey.of(streamId, partitionId), version, found) != version
+                || archived.areIn(FrameLocation.segmentNumber(found.location()))) {
+            return false;
+        }
+        try {
+            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            if (frame == null) {
+                return false;
+            }
+            frame.rewindEvents();
+            return nextEventIs(frame, streamId, version)
+                    && !frame.isExpired()
+                    && frame.partitionSequence() < endSequence;
+        } catch (CorruptSegmentException _) {
+            return false;
+        }
     }
 
     /** Lists streams of this bucket. */

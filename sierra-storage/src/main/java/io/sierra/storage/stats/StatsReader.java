@@ -1,6 +1,7 @@
 package io.sierra.storage.stats;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.Features;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
@@ -149,7 +150,11 @@ public final class StatsReader {
         });
         walk.end();
         for (Counted counted : top) {
-            streams.add(named(counts, bucketId, counted));
+            StreamStats stream = named(counts, bucketId, counted);
+            // Indexes also have keys of streams whose events have all expired.
+            if (stream.partitionId() >= 0 || !store.meta().features().contains(Features.EXPIRED)) {
+                streams.add(stream);
+            }
         }
         return streamCount[0];
     }

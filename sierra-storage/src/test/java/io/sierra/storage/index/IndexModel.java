@@ -43,6 +43,7 @@ final class IndexModel implements SegmentEvents {
     private final Map<Id, List<Long>> ids = new HashMap<>();
     private final List<StreamKey> keys = new ArrayList<>();
     private int replays;
+    private boolean hasExpired;
 
     IndexModel(RandomGenerator random, int streamCount) {
         this(random, streamCount, /* lossy= */ false);
@@ -148,6 +149,66 @@ final class IndexModel implements SegmentEvents {
     /** Frames of a segment. */
     List<Item> segment(int number) {
         return segments.get(number);
+    }
+
+    /**
+     * Replaces the events of a segment by holes that name the highest versions.
+     *
+     * @return the events that were there
+     */
+    List<Event> expire(int segment) {
+        hasExpired = true;
+        List<Event> events =
+                segments.get(segment).stream()
+                        .filter(Event.class::isInstance)
+                        .map(Event.class::cast)
+                        .toList();
+        segments.get(segment)
+                .replaceAll(item -> item instanceof Event event ? holeFor(event) : item);
+        return events;
+    }
+
+    private Loss holeFor(Event event) {
+        long high = event.streamKeyHigh();
+        long low = event.streamKeyLow();
+        boolean isLast = stream(new StreamKey(high, low)).last() == event.streamVersion();
+        return new Loss(
+                event.partitionId(),
+                event.partitionSequence(),
+                event.partitionSequence() + 1,
+                isLast ? List.of(new Versions(high, low, event.streamVersion(), 1)) : List.of(),
+                event.frameFileOffset());
+    }
+
+    @Override
+    public boolean mayHaveExpired() {
+        return hasExpired;
+    }
+
+    /** Compares the answers that a stale index has to give, too. */
+    void checkLive(BucketIndex index) throws IOException {
+        for (var stream : streams.entrySet()) {
+            same(
+                    index.lastStreamVersion(stream.getKey().high(), stream.getKey().low()),
+                    stream.getValue().last());
+        }
+        for (int segment = 0; segment < segments.size(); segment++) {
+            for (Item item : segments.get(segment)) {
+                if (!(item instanceof Event event)) continue;
+                long location = FrameLocation.pack(segment, event.frameFileOffset());
+                long[] found = new long[1];
+                index.locateStreamVersions(
+                        event.streamKeyHigh(),
+                        event.streamKeyLow(),
+                        event.streamVersion(),
+                        found,
+                        1);
+                same(found[0], location);
+                index.locateSequences(event.partitionId(), event.partitionSequence(), found, 1);
+                same(found[0], location);
+                same(index.findEvent(event.idHigh(), event.idLow(), at -> at == location), true);
+            }
+        }
     }
 
     /** Times that a segment was read to rebuild its index. */

@@ -125,12 +125,15 @@ final class CheckReport implements CheckListener {
                         : findingCount == 1 ? "1 FINDING" : findingCount + " FINDINGS";
         return String.format(
                 Locale.ROOT,
-                "%s: %d buckets, %,d segments, %,d frames, %,d events%s, %,.1f MB read in %.1f s",
+                "%s: %d buckets, %,d segments, %,d frames, %,d events%s%s, %,.1f MB read in %.1f s",
                 result,
                 counts.buckets(),
                 counts.segments(),
                 counts.frames(),
                 counts.events(),
+                counts.gone() == 0
+                        ? ""
+                        : String.format(Locale.ROOT, " (and %,d gone)", counts.gone()),
                 counts.streams() == 0 ? "" : String.format(", %,d streams", counts.streams()),
                 readBytes / 1e6,
                 seconds);

@@ -1,0 +1,98 @@
+package io.sierra.storage.catalogue;
+
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.read.BucketReader;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Takes events off the rows of streams that have expired, but are still in the files. */
+final class HiddenEvents {
+    /** Most streams with orders that a count looks at: each takes a search among its events. */
+    static final int MAX_STREAMS = 250;
+
+    private final BucketReader reader;
+    private final Erasures orders;
+
+    HiddenEvents(BucketReader reader) {
+        this.reader = reader;
+        this.orders = reader.erasures();
+    }
+
+    /** Shows all rows from one on. */
+    interface Rows {
+        RowCursor from(Row first) throws IOException;
+    }
+
+    /** Number of the events that readers see, by the row of all of a stream. */
+    long eventsLeft(Row stream) throws IOException {
+        if (!orders.hasExpiries()) return stream.events();
+        StreamId id = StreamId.ofUtf8(stream.name());
+        if (!orders.mayExpire(id, stream.partitionId())) return stream.events();
+        long end = stream.lastVersion() + 1;
+        long[] first = {end};
+        var _ =
+                reader.scanStream(
+                        stream.partitionId(),
+                        id,
+                        new PartitionKey(stream.value(0), stream.value(1)),
+                        new ScanRange(
+                                Math.max(0, end - stream.events()),
+                                end - 1,
+                                /* isBackwards= */ false),
+                        /* count= */ 1,
+                        /* watermark= */ Long.MAX_VALUE,
+                        event -> {
+                            first[0] = event.streamVersion();
+                            return false;
+                        });
+        return end - first[0];
+    }
+
+    /**
+     * Corrects a count of the streams from one row up to another, exclusive, unless orders concern
+     * too many streams. That does not depend on the range, so counts can be subtracted.
+     */
+    void subtract(Rows rows, Row first, Row end, RowTally tally) throws IOException {
+        if (!orders.hasExpiries()) return;
+        for (Row stream : concerned(rows)) {
+            if (stream.compareTo(first) >= 0 && stream.compareTo(end) < 0 && tally.wants(stream)) {
+                long left = eventsLeft(stream);
+                // After a crash amid a thinning, no row may say that the stream begins.
+                tally.subtract(stream.streams() - Math.min(1, left), stream.events() - left);
+            }
+        }
+    }
+
+    /** Rows of the streams that orders may concern; none if they are too many. */
+    private Set<Row> concerned(Rows rows) throws IOException {
+        if (orders.trimmedStreams().size() > MAX_STREAMS) return Set.of();
+        Set<Row> found = new HashSet<>();
+        for (String prefix : orders.expiringPrefixes()) {
+            byte[] bytes = prefix.getBytes(StandardCharsets.UTF_8);
+            add(rows, bytes, new StreamRange(bytes, Row.NO_NAME)::hasPrefix, found);
+        }
+        for (StreamId stream : orders.trimmedStreams()) {
+            add(rows, stream.utf8(), name -> Arrays.equals(name, stream.utf8()), found);
+        }
+        return found.size() > MAX_STREAMS ? Set.of() : found;
+    }
+
+    private static void add(Rows rows, byte[] first, Predicate<byte[]> isWanted, Set<Row> found)
+            throws IOException {
+        if (found.size() > MAX_STREAMS) return;
+        RowCursor cursor = rows.from(Row.of(RowKind.STREAM, first, 0));
+        Row row = cursor.next();
+        while (row != null && isWanted.test(row.name()) && found.size() <= MAX_STREAMS) {
+            found.add(row.copy());
+            row = cursor.next();
+        }
+    }
+}

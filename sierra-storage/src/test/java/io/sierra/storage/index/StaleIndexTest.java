@@ -1,0 +1,201 @@
+package io.sierra.storage.index;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.index.EventSink.Event;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.io.Scratch;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Indexes of segments that have lost expired events. */
+class StaleIndexTest {
+    private static final int FAN_OUT = 2;
+    private static final int EVENTS = 20;
+
+    private final MemoryDevice disk = new MemoryDevice();
+    private final Map<Integer, List<Event>> expired = new HashMap<>();
+    private IndexModel model = new IndexModel(new Random(1), 15);
+
+    private void expire(IndexWorld world, int... segments) throws IOException {
+        for (int segment : segments) {
+            expired.computeIfAbsent(segment, model::expire);
+            world.index.renew(segment);
+        }
+    }
+
+    /** Segments whose expired events the index still knows. */
+    private Set<Integer> stale(IndexWorld world) throws IOException {
+        Set<Integer> stale = new HashSet<>();
+        for (var segment : expired.entrySet()) {
+            for (Event event : segment.getValue()) {
+                long location = FrameLocation.pack(segment.getKey(), event.frameFileOffset());
+                if (world.index.findEvent(event.idHigh(), event.idLow(), at -> at == location)) {
+                    stale.add(segment.getKey());
+                }
+            }
+        }
+        model.checkLive(world.index);
+        return stale;
+    }
+
+    private static List<String> ownFiles(Device device, int segment) throws IOException {
+        return device.list(IndexPaths.directory(IndexWorld.BUCKET, segment, segment));
+    }
+
+    @Test
+    void segment_isRenewedAtOnce_andRunWhenHalfIsStale() throws IOException {
+        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+            world.addSegments(5, EVENTS);
+            expire(world, 1, 4);
+            world.index.renewRuns();
+            world.settle();
+            assertThat(stale(world)).containsExactly(1);
+
+            expire(world, 2);
+        }
+        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+            world.settle();
+
+            assertThat(stale(world)).isEmpty();
+            assertThat(model.replays()).as("segments that were read").isEqualTo(3);
+            assertThat(ownFiles(disk, 1)).isEmpty();
+            assertThat(world.index.status().rebuilds()).isZero();
+        }
+    }
+
+    @Test
+    void merge_dropsStaleEntries() throws IOException {
+        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+            world.addSegments(4, EVENTS);
+            expire(world, 1);
+            world.addSegments(4, EVENTS);
+
+            assertThat(stale(world)).isEmpty();
+            assertThat(model.replays()).isOne();
+        }
+    }
+
+    @Test
+    void renewalDuringAMerge_isNotForgotten() throws IOException {
+        List<IndexWorld> toDisturb = new ArrayList<>();
+        Device device =
+                (Device)
+                        Proxy.newProxyInstance(
+                                getClass().getClassLoader(),
+                                new Class<?>[] {Device.class},
+                                (_, method, arguments) -> {
+                                    if (method.getName().equals("create")
+                                            && arguments[0].toString().matches(".*runs.*stream.*")
+                                            && !toDisturb.isEmpty()) {
+                                        expire(toDisturb.removeFirst(), 0);
+                                    }
+                                    try {
+                                        return method.invoke(disk, arguments);
+                                    } catch (InvocationTargetException e) {
+                                        throw e.getCause();
+                                    }
+                                });
+        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+            toDisturb.add(world);
+            world.addSegments(2, EVENTS);
+
+            assertThat(expired).containsOnlyKeys(0);
+            assertThat(stale(world)).isEmpty();
+            assertThat(world.index.status().runs()).isOne();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void badFileBesideARun_isMadeAgain(boolean isMissing) throws IOException {
+        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+            world.addSegments(2, 5_000);
+            expire(world, 0);
+            String path = new IndexFileId(IndexWorld.BUCKET, IndexKind.PARTITION, 0, 0).path();
+            disk.delete(path);
+            if (!isMissing) {
+                try (DeviceFile file = disk.create(path)) {
+                    file.setSize(100);
+                }
+            }
+            world.index.renewRuns();
+            world.settle();
+
+            assertThat(stale(world)).isEmpty();
+            assertThat(world.index.status().lastError()).isNull();
+        }
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(ints = {1, 2})
+    void crashAtAnyPoint_losesNothing(int seed) throws IOException {
+        boolean isFinished = false;
+        for (int operations = 0; !isFinished; operations++) {
+            MemoryDevice memory = new MemoryDevice();
+            FaultyDevice device = new FaultyDevice(memory);
+            Random random = new Random(seed * 1_000L + operations);
+            model = new IndexModel(random, 15);
+            expired.clear();
+            boolean isDurable = false;
+            try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+                world.addSegments(5, EVENTS);
+                device.faults().crashAfter(operations);
+                expire(world, 0, 2, 4);
+                isDurable = true;
+                world.index.renewRuns();
+                world.merging.runAll(4);
+                var _ = device.list("");
+                isFinished = true;
+            } catch (IOException _) {
+                // the crash
+            }
+
+            MemoryDevice after = memory.crash(random);
+            try (IndexWorld world = IndexWorld.open(after, model, FAN_OUT)) {
+                model.checkLive(world.index);
+                if (!isDurable) expire(world, 0, 2, 4); // as the order is not carried out
+                world.index.renewRuns();
+                world.settle();
+
+                assertThat(stale(world)).isEmpty();
+                assertThat(world.index.status().lastError()).isNull();
+                assertThat(world.index.status().rebuilds()).isZero();
+            }
+        }
+    }
+
+    @Test
+    void check_indexWithoutAHighestVersion_isDamage() throws IOException {
+        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+            world.addSegments(1, EVENTS);
+        }
+        var _ = model.expire(0);
+        IndexCheck check = new IndexCheck(disk, IndexWorld.BUCKET);
+        try (Scratch scratch = new Scratch();
+                ScannedIndex frames = new ScannedIndex(check, 0, scratch, Long.MAX_VALUE)) {
+            model.segment(0).forEach(frames.withRoom()::accept);
+            assertThat(check.compareStale(frames)).isEmpty();
+
+            frames.withRoom().streams().add(1, 2, 57, false, 8, true);
+            assertThat(check.compareStale(frames))
+                    .singleElement()
+                    .asString()
+                    .contains("stream.sidx", "lacks entries");
+        }
+    }
+}
