@@ -56,6 +56,42 @@ final class MemberLedgerTest {
         assertThat(ledger.snapshot().orders()).isEqualTo(2);
     }
 
+    private @Nullable Change newRoundOfFirst(long start, long suspectsEnd) {
+        PartitionTerms terms =
+                new PartitionTerms(/* round= */ 1, /* next= */ 10, suspectsEnd, Map.of());
+        return ledger.apply(
+                new Order.Assign(
+                        new TreeMap<>(Map.of(0, start, 1, 20L)),
+                        /* generation= */ 0,
+                        Map.of(0, terms)));
+    }
+
+    @Test
+    void newRound_readsThePartitionAgain_andIsNotMovedByOldCursors() {
+        assertThat(newRoundOfFirst(4, /* suspectsEnd= */ 0))
+                .isEqualTo(change(Map.of(0, 4L, 1, 21L), 0));
+
+        ledger.acknowledge(1);
+
+        assertThat(ledger.snapshot().positions()).isEqualTo(Map.of(0, 4L, 1, 21L));
+        assertThat(ledger.rounds()).isEqualTo(Map.of(0, 1L));
+    }
+
+    @Test
+    void suspects_leaveRoomForOneEvent_untilTheyAreAcknowledged() {
+        newRoundOfFirst(10, /* suspectsEnd= */ 11);
+        assertThat(ledger.hasRoom()).isFalse();
+        ledger.acknowledge(1);
+        assertThat(ledger.hasRoom()).isTrue();
+        ledger.onSent(/* cursor= */ 2, /* partitionId= */ 0, /* sequence= */ 10);
+        assertThat(ledger.hasRoom()).isFalse();
+
+        ledger.acknowledge(2);
+        ledger.onSent(/* cursor= */ 3, /* partitionId= */ 0, /* sequence= */ 11);
+
+        assertThat(ledger.hasRoom()).isTrue();
+    }
+
     @Test
     void newGeneration_opensTheWindow_andIsNotMovedByOldCursors() {
         assertThat(assign(/* generation= */ 1, Map.of(0, 0L))).isEqualTo(change(Map.of(0, 0L), 2));
