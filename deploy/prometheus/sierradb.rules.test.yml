@@ -172,6 +172,20 @@ tests:
               summary: "3 erasures wait for a, an hour longer than erase.delay_ms"
               description: "What was erased is still in its files. EERASED tells how many segments are left."
 
+  - name: a clock has jumped
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_retention_clock_in_doubt{job="sierradb", instance="a"}', values: "0x10 1x30"}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: SierraDBClockInDoubt}
+      - eval_time: 30m
+        alertname: SierraDBClockInDoubt
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, instance: a}
+            exp_annotations:
+              summary: "the clock of a has jumped by more than a day, or the node was off for so long"
+              description: "Rules by days wait, and the disk fills. Check the clock, then: ERETAIN CLOCK with the date of today."
+
   - name: the archive is away
     interval: 1m
     input_series:

@@ -204,6 +204,14 @@ groups:
           summary: "the archive of {{ $labels.instance }} is away or takes no more"
           description: "Old events may not be readable, and the disk fills. INFO persistence says why in archive_last_error."
 
+      - alert: SierraDBClockInDoubt
+        expr: sierradb_retention_clock_in_doubt == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the clock of {{ $labels.instance }} has jumped by more than a day, or the node was off for so long"
+          description: "Rules by days wait, and the disk fills. Check the clock, then: ERETAIN CLOCK with the date of today."
+
       # A group that is well lags by what comes in five seconds, and by up to 1000 events that each member has left out.
       - alert: SierraDBGroupBehind
         expr: >-

@@ -6,6 +6,7 @@ import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** An append whose thread waits for the result, for what a server stores by itself. */
@@ -21,6 +22,18 @@ public final class BlockingAppend extends AppendRequest {
         BlockingAppend append = new BlockingAppend(command);
         Failure refusal = node.offer(append);
         return refusal == null ? append.result.join() : new Refused(refusal);
+    }
+
+    /** Hands all appends over before it waits for the first, so that they share syncs. */
+    public static List<AppendResult> allTo(Node node, List<? extends Command.Write> commands) {
+        List<BlockingAppend> appends = commands.stream().map(BlockingAppend::new).toList();
+        for (BlockingAppend append : appends) {
+            Failure refusal = node.offer(append);
+            if (refusal != null) {
+                append.result.complete(new Refused(refusal));
+            }
+        }
+        return appends.stream().map(append -> append.result.join()).toList();
     }
 
     private enum Sink implements AppendSink {

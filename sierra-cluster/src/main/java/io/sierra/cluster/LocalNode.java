@@ -19,6 +19,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.WrongSettingException;
+import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ArchiveStatus;
@@ -36,6 +37,7 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +65,10 @@ public final class LocalNode implements Node {
     /** State of all partitions; null if there are no other nodes. */
     private final @Nullable KnownPartitions known;
 
+    /** Null if there are no other nodes. */
+    private final @Nullable RemotePartitions remote;
+
+    private final SegmentAges ages;
     private final Subscriptions subscriptions;
     private final Writers writers;
     @Published private volatile @Nullable Scrubber scrubber;
@@ -71,7 +77,12 @@ public final class LocalNode implements Node {
     /** Layout that the store gets when it is closed; null if it keeps its own. */
     @Published private volatile Hello.@Nullable Layout nextLayout;
 
-    private LocalNode(NodeOptions options, EventStore store, Device device, long recoveryMillis)
+    private LocalNode(
+            NodeOptions options,
+            EventStore store,
+            Device device,
+            InstantSource clock,
+            long recoveryMillis)
             throws IOException {
         this.options = options;
         this.store = store;
@@ -81,6 +92,11 @@ public final class LocalNode implements Node {
         Surroundings around = surroundings(device);
         this.reader = around == null ? store.reader() : around.remote().reader();
         this.known = around == null ? null : around.remote().known();
+        this.ages = new SegmentAges(store, device, clock);
+        this.remote = around == null ? null : around.remote();
+        if (remote != null) {
+            remote.answerAgesBy(ages::agedEnd);
+        }
         this.subscriptions =
                 new Subscriptions(
                         store.partitioning(),
@@ -105,7 +121,7 @@ public final class LocalNode implements Node {
                         device, cluster.nodeIndex(), ThreadLocalRandom.current().nextLong());
         PeerTransport transport = JGroupsTransport.of(cluster);
         PartitionTable table = new PartitionTable(partitioning().partitionCount());
-        RemotePartitions remote =
+        RemotePartitions partitions =
                 new RemotePartitions(
                         new Member(identity.nodeIndex(), identity.incarnation()),
                         partitioning(),
@@ -115,7 +131,7 @@ public final class LocalNode implements Node {
                         store::eraseStatus,
                         transport::send,
                         cluster.patience());
-        return new Surroundings(cluster, identity, transport, table, remote);
+        return new Surroundings(cluster, identity, transport, table, partitions);
     }
 
     /**
@@ -129,20 +145,27 @@ public final class LocalNode implements Node {
 
     /** Opens the store on a device, which is closed with it, and starts its writers. */
     public static LocalNode open(NodeOptions options, Device device) throws IOException {
+        return open(options, device, InstantSource.system());
+    }
+
+    /** Does the same with another clock for the ages of segments and of orders. */
+    public static LocalNode open(NodeOptions options, Device device, InstantSource clock)
+            throws IOException {
         long start = System.nanoTime();
-        EventStore store = openStore(options, device);
+        EventStore store = openStore(options, device, clock);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         try {
-            return new LocalNode(options, store, device, millis);
+            return new LocalNode(options, store, device, clock, millis);
         } catch (IOException | RuntimeException e) {
             store.close();
             throw e;
         }
     }
 
-    private static EventStore openStore(NodeOptions options, Device device) throws IOException {
+    private static EventStore openStore(NodeOptions options, Device device, InstantSource clock)
+            throws IOException {
         if (options.cluster() != null) {
-            return EventStore.openReplica(device, options.store());
+            return EventStore.openReplica(device, options.store(), clock);
         }
         if (device.exists(Identity.PATH)) {
             device.close();
@@ -151,7 +174,7 @@ public final class LocalNode implements Node {
                             + " belongs to a node of a cluster: start it with the node.count and"
                             + " node.index that it had");
         }
-        return EventStore.open(device, options.store());
+        return EventStore.open(device, options.store(), clock);
     }
 
     /**
@@ -260,6 +283,30 @@ public final class LocalNode implements Node {
     @Override
     public long eraseDelayMillis() {
         return options.store().eraseDelayMillis();
+    }
+
+    @Override
+    public boolean hasTooManyOrders(int partitionId) {
+        return buckets.get(partitioning().bucketOf(partitionId)).state()
+                        instanceof Bucket.Open(BucketStore open)
+                && open.hasTooManyOrders();
+    }
+
+    @Override
+    public SegmentAges ages() {
+        return ages;
+    }
+
+    @Override
+    public long agedEnd(int partitionId, Duration age) throws IOException {
+        long end =
+                remote == null ? ages.agedEnd(partitionId, age) : remote.agedEnd(partitionId, age);
+        return Math.min(end, reader.watermark(partitionId));
+    }
+
+    @Override
+    public boolean leads(int partitionId) {
+        return known == null || known.leaderOf(partitionId) == index();
     }
 
     @Override

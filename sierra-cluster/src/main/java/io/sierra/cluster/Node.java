@@ -5,12 +5,14 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntConsumer;
@@ -79,7 +81,8 @@ public interface Node extends AutoCloseable {
     default void showEverywhere(int partitionId, long end) {}
 
     /**
-     * Sets who has to catch up with a partition before another node's {@link #showEverywhere} ends.
+     * Adds somebody who has to catch up with a partition before another node's {@link
+     * #showEverywhere} ends.
      *
      * @param follower takes the id of the partition; may block
      */
@@ -122,6 +125,31 @@ public interface Node extends AutoCloseable {
     /** Time from an order to erase events until this node begins to write its files again. */
     default long eraseDelayMillis() {
         return 0;
+    }
+
+    /**
+     * Whether the bucket of a partition here has too many orders for those of rules. Never blocks.
+     */
+    default boolean hasTooManyOrders(int partitionId) {
+        return false;
+    }
+
+    /** Ages of its own segments, with the watch over its clock; null if it has none. */
+    default @Nullable SegmentAges ages() {
+        return null;
+    }
+
+    /**
+     * Exclusive end of a partition's sequences that a majority of its voters have had for so long,
+     * each by its own clock. A voter that is silent or doubts its clock has had none. Blocks.
+     */
+    default long agedEnd(int partitionId, Duration age) throws IOException {
+        return 0;
+    }
+
+    /** Whether this node leads a partition, as far as it knows. */
+    default boolean leads(int partitionId) {
+        return true;
     }
 
     /** Index of this node in its cluster; -1 if it is alone. */

@@ -15,6 +15,8 @@ import io.sierra.server.groups.Groups;
 import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.retention.Retention;
+import io.sierra.server.retention.RetentionOptions;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.server.streams.StreamGroups;
 import java.io.IOException;
@@ -29,8 +31,14 @@ public final class SierraServer implements AutoCloseable {
     private final ClientListener listener;
     private final Groups groups;
     private final StreamGroups streamGroups;
+    private final Retention retention;
 
-    private SierraServer(ClientListener listener, Groups groups, StreamGroups streamGroups) {
+    private SierraServer(
+            ClientListener listener,
+            Groups groups,
+            StreamGroups streamGroups,
+            Retention retention) {
+        this.retention = retention;
         this.streamGroups = streamGroups;
         this.listener = listener;
         this.groups = groups;
@@ -63,6 +71,17 @@ public final class SierraServer implements AutoCloseable {
     public static SierraServer start(
             Node node, FrontEndOptions options, AccessOptions access, @Nullable TlsEntrance tls)
             throws IOException {
+        return start(node, options, access, tls, RetentionOptions.DEFAULT);
+    }
+
+    /** The same with other settings of the work for rules. */
+    public static SierraServer start(
+            Node node,
+            FrontEndOptions options,
+            AccessOptions access,
+            @Nullable TlsEntrance tls,
+            RetentionOptions retention)
+            throws IOException {
         CommandTable table = CommandTable.load();
         ServerMetrics metrics = new ServerMetrics(table.names(), options.eventLoops());
         AtomicInteger port = new AtomicInteger();
@@ -71,14 +90,16 @@ public final class SierraServer implements AutoCloseable {
         InfoReport info = new InfoReport(facts, metrics, node);
         Groups groups = new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()));
 
-        Commands commands = new Commands(table, options, node::keyRule, facts, info, groups);
+        Commands commands =
+                new Commands(table, options, node::keyRule, facts, info, groups, retention);
         ClientListener listener =
                 ClientListener.start(
                         node, options, Access.open(node, access, table), metrics, commands, tls);
         port.set(listener.localAddress().getPort());
         // The first INFO would hold an event loop up for a fifth of a second.
         Thread.ofPlatform().daemon().name("sierra-warm-up").start(info::warmUp);
-        return new SierraServer(listener, groups, commands.streamGroups());
+        commands.retention().start();
+        return new SierraServer(listener, groups, commands.streamGroups(), commands.retention());
     }
 
     /** Address for clients by TLS; null if there is none. */
@@ -113,6 +134,7 @@ public final class SierraServer implements AutoCloseable {
     @Override
     public void close() {
         listener.close();
+        retention.close();
         streamGroups.close();
         groups.close();
     }

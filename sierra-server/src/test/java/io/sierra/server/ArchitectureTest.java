@@ -49,11 +49,11 @@ final class ArchitectureTest {
                     "sierra-client",
                     35,
                     "sierra-storage",
-                    159,
+                    164,
                     "sierra-cluster",
                     101,
                     "sierra-server",
-                    67);
+                    71);
 
     private static final Pattern LOCK =
             Pattern.compile(

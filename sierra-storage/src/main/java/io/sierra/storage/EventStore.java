@@ -194,12 +194,28 @@ public final class EventStore implements AutoCloseable {
 
     /** Opens the store on a device and closes the device with it, also if this fails. */
     public static EventStore open(Device device, StoreOptions options) throws IOException {
-        return open(device, options, Background.threads(), Quorum.ALONE);
+        return open(device, options, InstantSource.system());
+    }
+
+    /** Does the same with another clock than the system's. */
+    public static EventStore open(Device device, StoreOptions options, InstantSource clock)
+            throws IOException {
+        return open(device, options, Background.threads(), clock, Quorum.ALONE);
     }
 
     /** Opens the store with a background of its own, which is closed with it. */
     static EventStore open(
             Device device, StoreOptions options, Background background, Quorum quorum)
+            throws IOException {
+        return open(device, options, background, InstantSource.system(), quorum);
+    }
+
+    private static EventStore open(
+            Device device,
+            StoreOptions options,
+            Background background,
+            InstantSource clock,
+            Quorum quorum)
             throws IOException {
         SecureRandom secrets = Salts.newSource();
         return open(
@@ -208,7 +224,7 @@ public final class EventStore implements AutoCloseable {
                 SegmentLengths.DEFAULT.within(
                         options.indexBytes(), options.partitioning().bucketCount()),
                 background,
-                InstantSource.system(),
+                clock,
                 secrets.nextLong(),
                 secrets,
                 quorum);
@@ -219,7 +235,14 @@ public final class EventStore implements AutoCloseable {
      * is confirmed. From then on only programs that know of replicas can open it.
      */
     public static EventStore openReplica(Device device, StoreOptions options) throws IOException {
-        EventStore store = open(device, options, Background.threads(), /* quorum= */ (_, _) -> 0);
+        return openReplica(device, options, InstantSource.system());
+    }
+
+    /** Does the same with another clock than the system's. */
+    public static EventStore openReplica(Device device, StoreOptions options, InstantSource clock)
+            throws IOException {
+        EventStore store =
+                open(device, options, Background.threads(), clock, /* quorum= */ (_, _) -> 0);
         try {
             store.addFeature(Features.REPLICAS);
             return store;

@@ -2,6 +2,7 @@ package io.sierra.storage;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
@@ -64,6 +65,9 @@ public final class Features {
             int partitionId, PartitionKey key, List<NewEvent> events) {
         if (events.size() == 1 && Erasure.isOrder(partitionId, key, events.getFirst())) {
             return Erasure.isOrderToExpire(events.getFirst()) ? EXPIRED : ERASURES;
+        }
+        if (events.size() == 1 && OwnStreams.isOfRules(events.getFirst().streamId(), key)) {
+            return EXPIRED;
         }
         for (int i = 0; i < events.size(); i++) {
             if (events.get(i).streamId().isLong()) {

@@ -29,6 +29,7 @@ sealed interface Question {
     int SHOW = 15;
     int COUNT_PREFIX = 16;
     int LIFE_START = 24;
+    int AGED_END = 20;
 
     /**
      * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text. They have their own
@@ -172,8 +173,21 @@ sealed interface Question {
         }
     }
 
+    /**
+     * End of the sequences that a node has had for so long, by its own clock. It is asked only in a
+     * store with rules, which releases that do not know it cannot open.
+     */
+    record AgedEnd(int partitionId, long ageMillis) implements Question {
+        @Override
+        public List<Part> parts() {
+            return List.of();
+        }
+    }
+
     default void write(MessageWriter out) {
         switch (this) {
+            case AgedEnd(int partitionId, long ageMillis) ->
+                    out.code(AGED_END).number(partitionId).number(ageMillis);
             case Show(Part part) -> write(out.code(SHOW), part);
             case OldScanStream scan -> {
                 write(out.code(SCAN_STREAM), scan.part);
@@ -305,6 +319,7 @@ sealed interface Question {
                         parts(in), streamId.length == 0 ? null : StreamId.ofUtf8(streamId));
             }
             case SHOW -> new Show(part(in));
+            case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
             default -> throw MessageReader.unknown("question", code);
         };
     }

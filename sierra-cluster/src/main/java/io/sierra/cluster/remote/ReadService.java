@@ -16,6 +16,7 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.SharedThreads;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -71,6 +72,7 @@ final class ReadService implements AutoCloseable {
     private ErasuresHere erasures;
 
     private ShowHere show = (_, _) -> {};
+    private RemotePartitions.AgesHere ages = (_, _) -> 0;
 
     /**
      * Answers from this store.
@@ -104,6 +106,10 @@ final class ReadService implements AutoCloseable {
         erasures = newErasures;
     }
 
+    void answerAgesBy(RemotePartitions.AgesHere newAges) {
+        ages = newAges;
+    }
+
     void showBy(ShowHere newShow) {
         show = newShow;
     }
@@ -130,7 +136,9 @@ final class ReadService implements AutoCloseable {
             send(node, notHere(number, e.toString()));
             return;
         }
-        if (question instanceof Question.Erasures || question instanceof Question.Show) {
+        if (question instanceof Question.Erasures
+                || question instanceof Question.Show
+                || question instanceof Question.AgedEnd) {
             answerLater(node, number, question);
             return;
         }
@@ -171,7 +179,7 @@ final class ReadService implements AutoCloseable {
     }
 
     /** Answers a question of this node, as another one would. */
-    Answer answerHere(Question.Erasures question) {
+    Answer answerHere(Question question) {
         MessageReader in =
                 new MessageReader(answerAfterWaiting(question, /* number= */ 0).toBytes());
         var _ = in.code();
@@ -281,6 +289,10 @@ final class ReadService implements AutoCloseable {
                     countEvents(NO_PREFIX, count.by(), count.parts(), out);
             case Question.CountPrefix count ->
                     countEvents(count.prefix(), EventGrouping.NONE, count.parts(), out);
+            case Question.AgedEnd(int partitionId, long ageMillis) ->
+                    failures.apply(partitionId) == null
+                            ? ages.agedEnd(partitionId, Duration.ofMillis(ageMillis))
+                            : 0;
             case Question.Show(Question.Part part) -> {
                 show.upTo(part.partitionId(), part.end());
                 yield 0;

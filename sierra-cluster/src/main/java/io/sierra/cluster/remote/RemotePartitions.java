@@ -73,6 +73,13 @@ public final class RemotePartitions implements AutoCloseable {
         EraseStatus status(Map<Integer, Long> ends, @Nullable StreamId streamId) throws IOException;
     }
 
+    /** Tells how old the events of this node are. */
+    @FunctionalInterface
+    public interface AgesHere {
+        /** Exclusive end of the sequences that it has had for so long. */
+        long agedEnd(int partitionId, Duration age) throws IOException;
+    }
+
     /** Lets readers of this node see more, for another node. */
     @FunctionalInterface
     public interface ShowHere {
@@ -149,6 +156,39 @@ public final class RemotePartitions implements AutoCloseable {
         } catch (IOException e) {
             LOG.debug("partition {} is shown later: {}", partitionId, e.getMessage());
         }
+    }
+
+    /** Sets who answers {@link #agedEnd} for this node. To be called before messages come. */
+    public void answerAgesBy(AgesHere ages) {
+        service.answerAgesBy(ages);
+    }
+
+    /**
+     * Exclusive end of the sequences that a majority of a partition's voters have had for so long.
+     */
+    public long agedEnd(int partitionId, Duration age) {
+        Question question = new Question.AgedEnd(partitionId, age.toMillis());
+        long[] ends =
+                known.viewOf(partitionId).voters().stream()
+                        .mapToLong(voter -> numberFrom(voter.node(), question))
+                        .sorted()
+                        .toArray();
+        return ends.length == 0 ? 0 : ends[(ends.length - 1) / 2];
+    }
+
+    /** The answer of a node, which may be this one; 0 if it gives none. */
+    private long numberFrom(int node, Question question) {
+        try {
+            Answer answer =
+                    node == ownNode ? service.answerHere(question) : others.ask(node, question);
+            if (answer instanceof Answer.Found found) {
+                return found.value();
+            }
+            LOG.debug("node {} does not answer {}: {}", node, question, answer);
+        } catch (IOException e) {
+            LOG.debug("node {} does not answer {}: {}", node, question, e.getMessage());
+        }
+        return 0;
     }
 
     public EventReader reader() {

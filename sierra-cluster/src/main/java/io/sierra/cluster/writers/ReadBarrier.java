@@ -2,9 +2,9 @@ package io.sierra.cluster.writers;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.remote.RemotePartitions;
-import io.sierra.storage.concurrent.Published;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +21,7 @@ final class ReadBarrier {
 
     private final RemotePartitions remote;
     private final VisibilityWaiter shown;
-    @Published private volatile IntConsumer follower = _ -> {};
+    private final List<IntConsumer> followers = new CopyOnWriteArrayList<>();
 
     /** Answers other nodes from now on. */
     ReadBarrier(RemotePartitions remote, VisibilityWaiter shown) {
@@ -31,8 +31,8 @@ final class ReadBarrier {
     }
 
     /** See {@link Node#onShow}. */
-    void onShow(IntConsumer newFollower) {
-        follower = newFollower;
+    void onShow(IntConsumer follower) {
+        followers.add(follower);
     }
 
     /** See {@link Node#showEverywhere}. */
@@ -48,6 +48,6 @@ final class ReadBarrier {
         if (!isSeen.completeOnTimeout(false, OWN_COPY_MILLIS, TimeUnit.MILLISECONDS).join()) {
             remote.onEnd(partitionId, end);
         }
-        follower.accept(partitionId);
+        followers.forEach(follower -> follower.accept(partitionId));
     }
 }

@@ -16,6 +16,9 @@ public final class OwnEvents {
     /** Metadata of positions that an import has set. Groups and processors store none. */
     public static final String BY_IMPORT = "{\"by\":\"import\"}";
 
+    /** Reason why a client may not append to {@link OwnStreams#RETENTION}. */
+    public static final String USE_ERETAIN = "stream $retention is the server's own: use ERETAIN";
+
     /** Beginning of each state that a server has written. */
     private static final byte[] STATE = "{\"names\":".getBytes(UTF_8);
 
@@ -41,6 +44,9 @@ public final class OwnEvents {
         }
         if (stream.equals(OwnStreams.ERASED)) {
             return "stream %s is the server's own: use EERASE".formatted(stream);
+        }
+        if (stream.equals(OwnStreams.RETENTION)) {
+            return OwnStreams.isOfRules(stream, key) ? USE_ERETAIN : null;
         }
         if (OwnStreams.isStrayKey(stream, key)) {
             return "stream %s is the server's own: its partition key must be %s, but got %s"

@@ -19,6 +19,13 @@ public final class OwnStreams {
     /** Stream with the users. */
     public static final StreamId USERS = StreamId.of("$users");
 
+    /** Stream with the rules for how long events stay, under {@link #KEY_OF_RULES}. */
+    public static final StreamId RETENTION = StreamId.of("$retention");
+
+    /** Key that no name has: earlier releases let clients have a stream {@link #RETENTION}. */
+    public static final PartitionKey KEY_OF_RULES =
+            new PartitionKey(0x7265_7461_696e_8000L, Long.MIN_VALUE);
+
     /** Beginning of the name of each group's stream. */
     public static final String GROUP_PREFIX = "$group-";
 
@@ -35,7 +42,10 @@ public final class OwnStreams {
     /** Whether this is one of them. */
     public static boolean contains(StreamId stream) {
         return stream.utf8()[0] == '$'
-                && (stream.equals(ERASED) || stream.equals(USERS) || isOfGroup(stream));
+                && (stream.equals(ERASED)
+                        || stream.equals(USERS)
+                        || stream.equals(RETENTION)
+                        || isOfGroup(stream));
     }
 
     /** Whether this is the stream of a group. */
@@ -50,7 +60,15 @@ public final class OwnStreams {
         return contains(stream)
                 && (stream.equals(ERASED)
                         ? isKeyOfOrders(key)
-                        : key.equals(stream.defaultPartitionKey()));
+                        : key.equals(
+                                stream.equals(RETENTION)
+                                        ? KEY_OF_RULES
+                                        : stream.defaultPartitionKey()));
+    }
+
+    /** Whether this is the stream of the rules, and not one of a client with that name. */
+    public static boolean isOfRules(StreamId stream, PartitionKey key) {
+        return key.equals(KEY_OF_RULES) && stream.equals(RETENTION);
     }
 
     /** Whether this is one of them, with another key than the server gives it. */

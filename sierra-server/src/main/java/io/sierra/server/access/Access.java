@@ -2,7 +2,10 @@ package io.sierra.server.access;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.spec.CommandTable;
+import io.sierra.storage.Features;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -42,7 +45,10 @@ public final class Access implements AutoCloseable {
     /** The same as {@link #store} if users are in the store of the node. */
     private final @Nullable StoredUsers stored;
 
+    private final Node node;
+
     private Access(Node node, AccessOptions options, CommandTable table) throws IOException {
+        this.node = node;
         isProtected = options.isProtected();
         commands = new CommandCatalog(table);
         harmless = harmlessOf(commands);
@@ -187,5 +193,15 @@ public final class Access implements AutoCloseable {
     public void close() {
         logins.close();
         store.close();
+    }
+
+    /**
+     * Whether this is the name of the stream of the rules, and the store may have some. Until then
+     * programs of earlier releases go on with their stream of that name.
+     */
+    public boolean isTakenForRules(StreamId stream) {
+        return stream.utf8()[0] == '$'
+                && stream.equals(OwnStreams.RETENTION)
+                && node.features().contains(Features.EXPIRED);
     }
 }

@@ -7,6 +7,7 @@ import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.info.EventCounter;
 import io.sierra.storage.MetaFile;
+import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.backup.LastBackup;
 import io.sierra.storage.bucket.EraseStatus;
@@ -41,6 +42,11 @@ final class StoreMetrics {
         backup(out, status);
         erasures(out, node);
         archive(out, node.archiveStatus());
+        SegmentAges ages = node.ages();
+        out.gauge(
+                "retention_clock_in_doubt",
+                "1 while rules by days wait for an operator to confirm the time, else 0.",
+                ages == null || ages.watch().jumpMillis() == 0 ? 0 : 1);
     }
 
     private static void archive(Families out, ArchiveStatus archive) {

@@ -16,6 +16,7 @@ import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.connection.TlsEntrance;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.resp.RespLimits;
+import io.sierra.server.retention.RetentionOptions;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
@@ -73,8 +74,13 @@ final class NodeLauncher implements ServerLauncher {
         LocalNode node = open(settings);
         try {
             AccessOptions access = accessOptions(settings);
+            RetentionOptions retention =
+                    RetentionOptions.DEFAULT.withEnabled(settings.erase().isRetentionEnabled());
             Running running =
-                    start(settings, node, SierraServer.start(node, frontEnd, access, tls));
+                    start(
+                            settings,
+                            node,
+                            SierraServer.start(node, frontEnd, access, tls, retention));
             node.startScrub(scrubOptions(settings));
             node.startArchive(archiveOptions(settings.archive()));
             return running;

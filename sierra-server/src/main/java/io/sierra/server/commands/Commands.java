@@ -15,6 +15,8 @@ import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.RecentTraffic;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.retention.Retention;
+import io.sierra.server.retention.RetentionOptions;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.server.streams.StreamGroups;
@@ -45,6 +47,7 @@ public final class Commands implements RequestHandler.Factory {
     private final InfoReport info;
     private final Groups groups;
     private final StreamGroups streamGroups;
+    private final Retention retention;
     private final Map<UUID, ClientSubscription> subscriptions = new ConcurrentHashMap<>();
     private final KnownCommand ping;
     private int seconds;
@@ -61,6 +64,18 @@ public final class Commands implements RequestHandler.Factory {
             ServerFacts facts,
             InfoReport info,
             Groups groups) {
+        this(table, options, keyRule, facts, info, groups, RetentionOptions.DEFAULT);
+    }
+
+    /** The same with other settings of the work for rules. */
+    public Commands(
+            CommandTable table,
+            FrontEndOptions options,
+            Supplier<KeyRule> keyRule,
+            ServerFacts facts,
+            InfoReport info,
+            Groups groups,
+            RetentionOptions retentionOptions) {
         this.table = table;
         this.options =
                 new WordOptions(options.strictVersioning(), options.idsLikeOptions(), keyRule);
@@ -68,6 +83,7 @@ public final class Commands implements RequestHandler.Factory {
         this.info = info;
         this.groups = groups;
         this.streamGroups = new StreamGroups(groups.node(), options.maxDeliveries());
+        this.retention = new Retention(groups.node(), streamGroups, retentionOptions);
         for (CommandSpec spec : table.all()) {
             CommandEntry entry = CommandEntry.of(entries.size(), spec);
             entries.add(entry);
@@ -114,6 +130,11 @@ public final class Commands implements RequestHandler.Factory {
     /** Groups of workers on streams. */
     public StreamGroups streamGroups() {
         return streamGroups;
+    }
+
+    /** Rules for how long events stay. */
+    public Retention retention() {
+        return retention;
     }
 
     /** The subscriptions of all clients, by id. */

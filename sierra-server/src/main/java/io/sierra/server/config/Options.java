@@ -184,6 +184,8 @@ final class Options {
     static final Option<Integer> REPLICATION_CATCHUP_TIMEOUT_MS =
             unused("replication.catchup_timeout_ms", millis(1), "2000", CATCH_UP);
 
+    static final Option<Boolean> RETENTION_ENABLED = option("retention.enabled", bool(), "false");
+
     static final Option<Long> SCRUB_BYTES_PER_SECOND =
             option("scrub.bytes_per_second", bytes(0, 10 * GIB), "4MB");
     static final Option<Integer> SCRUB_INTERVAL_HOURS =

@@ -245,8 +245,15 @@ public record Settings(
      * Erasing of events.
      *
      * @param delayMillis from an order until files are written again without the events
+     * @param isRetentionEnabled whether the store lets events expire without a client's first
+     *     command
      */
-    public record Erase(int delayMillis) {}
+    public record Erase(int delayMillis, boolean isRetentionEnabled) {
+        /** Settings that leave it to a client. */
+        public Erase(int delayMillis) {
+            this(delayMillis, /* isRetentionEnabled= */ false);
+        }
+    }
 
     /**
      * Groups of subscriptions.

@@ -124,7 +124,7 @@ final class SettingsBuilder {
                 new Settings.Cache(
                         get(Options.CACHE_CAPACITY_BYTES), get(Options.CACHE_MAPPED_FILES)),
                 others,
-                new Settings.Erase(get(Options.ERASE_DELAY_MS)),
+                new Settings.Erase(get(Options.ERASE_DELAY_MS), get(Options.RETENTION_ENABLED)),
                 new Settings.Group(get(Options.GROUP_MEMBER_TIMEOUT_MS)),
                 limits(),
                 get(Options.LOG_FORMAT),

@@ -232,6 +232,9 @@ public final class ClientAccess {
             if (problem != null) {
                 return "INVALIDARG " + problem;
             }
+            if (access.isTakenForRules(event.streamId())) {
+                return "INVALIDARG " + OwnEvents.USE_ERETAIN;
+            }
         }
         return null;
     }

@@ -144,16 +144,8 @@ final class GroupStream {
 
     /** Takes the state in an event; false if it has none, as a client has made it up. */
     private boolean read(EventView event) {
-        byte[] payload = new byte[event.payloadLengthBytes()];
-        event.copyPayload(payload, 0);
         try {
-            Group state = payload.length == 0 ? null : GroupText.read(payload);
-            int partitions = node.partitioning().partitionCount();
-            if (state != null && state.partitions().size() != partitions) {
-                throw new IOException(
-                        "its positions are not those of " + partitions + " partitions");
-            }
-            group = state;
+            group = stateIn(event, node.partitioning().partitionCount());
             return true;
         } catch (IOException e) {
             LOG.debug(
@@ -163,6 +155,26 @@ final class GroupStream {
                     e.toString());
             return false;
         }
+    }
+
+    /** Whether a group would take an event for its state. */
+    static boolean hasState(EventView event, int partitions) {
+        try {
+            var _ = stateIn(event, partitions);
+            return true;
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    private static @Nullable Group stateIn(EventView event, int partitions) throws IOException {
+        byte[] payload = new byte[event.payloadLengthBytes()];
+        event.copyPayload(payload, 0);
+        Group state = payload.length == 0 ? null : GroupText.read(payload);
+        if (state != null && state.partitions().size() != partitions) {
+            throw new IOException("its positions are not those of " + partitions + " partitions");
+        }
+        return state;
     }
 
     /**

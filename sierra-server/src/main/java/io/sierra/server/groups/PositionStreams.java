@@ -2,6 +2,7 @@ package io.sierra.server.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -23,6 +24,11 @@ public final class PositionStreams {
     private static final Set<String> GROUP_EVENTS =
             Set.of(OwnEvents.GROUP_CHANGED, OwnEvents.GROUP_DELETED);
     private static final String PROCESSOR_EVENT = "ProcessorChanged";
+
+    private static final int KEPT_STATES = 4;
+
+    /** Most states that are read at once. */
+    private static final int MAX_OUTDATED = 50_000;
 
     private PositionStreams() {}
 
@@ -89,5 +95,37 @@ public final class PositionStreams {
                         watermark,
                         event -> notePositions(stream, event, version));
         return version[0];
+    }
+
+    /**
+     * Exclusive end of the versions of a group's stream that nobody needs: states before the newest
+     * few, up to the first event of a client. A node that reads the newest state may know an
+     * earlier end of the stream, so that one alone is not enough.
+     */
+    public static long outdatedEnd(Node node, StreamId streamId) throws IOException {
+        EventReader reader = node.reader();
+        PartitionKey key = streamId.defaultPartitionKey();
+        long watermark = reader.watermark(node.partitioning().partitionOf(key));
+        long[] end = {0};
+        var _ =
+                reader.scanStream(
+                        streamId,
+                        key,
+                        /* firstVersion= */ 0,
+                        Long.MAX_VALUE,
+                        MAX_OUTDATED,
+                        watermark,
+                        event -> {
+                            boolean isState =
+                                    GROUP_EVENTS.contains(new String(event.storedName(), UTF_8));
+                            if (isState
+                                    && !event.isErased()
+                                    && GroupStream.hasState(
+                                            event, node.partitioning().partitionCount())) {
+                                end[0] = Math.max(0, event.streamVersion() + 1 - KEPT_STATES);
+                            }
+                            return isState;
+                        });
+        return end[0];
     }
 }

@@ -8,6 +8,10 @@ import io.sierra.cluster.NodeStatus.Indexes;
 import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.Features;
+<<<<<<< HEAD
+=======
+import io.sierra.storage.age.SegmentAges;
+>>>>>>> 5a318a06 (retention: ERETAIN keeps events for days or up to a number)
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.backup.LastBackup;
 import java.nio.file.Path;
@@ -57,6 +61,9 @@ final class StoreInfo {
         scrub(out);
         out.field("last_backup_time", lastBackup(status));
         out.field("erase_delay_ms", node.eraseDelayMillis());
+        out.field("retention_enabled", node.features().contains(Features.EXPIRED) ? 1 : 0);
+        SegmentAges ages = node.ages();
+        out.field("retention_clock_jump_ms", ages == null ? 0 : ages.watch().jumpMillis());
         archive(out, node.archiveStatus());
         rebuild(out, status.rebuild());
         indexes(out, status.indexes());

@@ -7,6 +7,7 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestPorts;
+import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -26,6 +27,8 @@ public final class RealCluster implements AutoCloseable {
     private final List<String> addresses = new ArrayList<>();
     private final @Nullable Running[] running;
 
+    private final List<ShiftedClock> clocks = new ArrayList<>();
+
     private record Running(LocalNode node, SierraServer server) {}
 
     /** Creates nodes with data below a directory, and starts none. */
@@ -35,6 +38,7 @@ public final class RealCluster implements AutoCloseable {
         this.running = new @Nullable Running[count];
         int first = TestPorts.forNodes(count);
         for (int i = 0; i < count; i++) {
+            clocks.add(new ShiftedClock());
             addresses.add("127.0.0.1:" + (first + i));
         }
     }
@@ -42,6 +46,11 @@ public final class RealCluster implements AutoCloseable {
     /** Directory of a node's data. */
     public Path data(int index) {
         return directory.resolve("node" + index);
+    }
+
+    /** Clock of a node's store. */
+    public ShiftedClock clock(int index) {
+        return clocks.get(index);
     }
 
     /** Starts a node with the data that it has. */
@@ -63,13 +72,20 @@ public final class RealCluster implements AutoCloseable {
                         "test",
                         Duration.ofSeconds(10));
         LocalNode node =
-                LocalNode.open(NodeOptions.in(data(index)).withStore(store).withCluster(cluster));
+                LocalNode.open(
+                        NodeOptions.in(data(index)).withStore(store).withCluster(cluster),
+                        FileDevice.open(data(index)),
+                        clocks.get(index));
         TestServer.Settings settings = new TestServer.Settings();
         running[index] =
                 new Running(
                         node,
                         SierraServer.start(
-                                node, settings.toOptions(), settings.access, /* tls= */ null));
+                                node,
+                                settings.toOptions(),
+                                settings.access,
+                                /* tls= */ null,
+                                settings.retention));
     }
 
     /** Starts all, and waits until each partition has all of its copies. */

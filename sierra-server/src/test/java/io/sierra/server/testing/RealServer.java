@@ -15,6 +15,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.SierraServer;
 import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -67,8 +68,18 @@ public final class RealServer implements Served {
         change.accept(settings);
         this.directory = directory;
         this.keepsDirectory = keepsDirectory;
-        node = LocalNode.open(NodeOptions.in(directory).withStore(store));
-        server = SierraServer.start(node, settings.toOptions(), settings.access, /* tls= */ null);
+        node =
+                LocalNode.open(
+                        NodeOptions.in(directory).withStore(store),
+                        FileDevice.open(directory),
+                        settings.clock);
+        server =
+                SierraServer.start(
+                        node,
+                        settings.toOptions(),
+                        settings.access,
+                        /* tls= */ null,
+                        settings.retention);
     }
 
     /** Uses segments with room for long events. */
@@ -97,6 +108,13 @@ public final class RealServer implements Served {
     /** Uses a store with these options, in a directory that stays. */
     public static RealServer with(StoreOptions store, Path directory) throws IOException {
         return new RealServer(directory, true, store, _ -> {});
+    }
+
+    /** The same with settings that {@code change} has changed. */
+    public static RealServer with(
+            StoreOptions store, Path directory, Consumer<TestServer.Settings> change)
+            throws IOException {
+        return new RealServer(directory, true, store, change);
     }
 
     /** Appends an event that the server would refuse, as earlier releases did. */

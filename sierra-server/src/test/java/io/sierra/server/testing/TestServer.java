@@ -5,9 +5,11 @@ import io.sierra.server.access.AccessOptions;
 import io.sierra.server.connection.DefaultProtocol;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.resp.RespLimits;
+import io.sierra.server.retention.RetentionOptions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.function.Consumer;
 
 /** A server on a free port over a {@link FakeNode}. */
@@ -60,6 +62,13 @@ public final class TestServer implements Served {
         public RespLimits limits = RespLimits.DEFAULT;
 
         public int maxConnections = 100;
+
+        /** Rules are carried out within milliseconds. */
+        public RetentionOptions retention =
+                new RetentionOptions(/* isEnabled= */ false, Duration.ofMillis(20));
+
+        /** Clock of a real node's store. */
+        public ShiftedClock clock = new ShiftedClock();
 
         /** Commands under way of one connection. */
         public int maxInFlight = 4096;

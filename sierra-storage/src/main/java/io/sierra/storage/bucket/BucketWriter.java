@@ -314,6 +314,10 @@ final class BucketWriter implements AutoCloseable {
      * @param neededBytes room that the next one must have
      */
     private @Nullable Failure rollOver(long neededBytes) throws IOException {
+        return rollOver(neededBytes, /* givesBackRoom= */ false);
+    }
+
+    private @Nullable Failure rollOver(long neededBytes, boolean givesBackRoom) throws IOException {
         Failure refusal = makeAllDurable();
         if (refusal != null) {
             return refusal;
@@ -349,7 +353,10 @@ final class BucketWriter implements AutoCloseable {
         }
         noteNewSegment();
         spare.retry();
-        ended.close();
+        ended.close(givesBackRoom);
+        if (givesBackRoom) {
+            files.mappings().invalidate(ended.segment().dataFile());
+        }
         notedEnd = segmentWriter.writtenEnd();
         openSegments.getLast().dataEnd = ended.writtenEnd();
         openSegments.getLast().unconfirmedEntries -= carried.count();
@@ -392,6 +399,19 @@ final class BucketWriter implements AutoCloseable {
         Shortage shortage = spare.isReady() ? null : shortageOfSegment();
         Failure refusal = shortage == null ? rollOver(/* neededBytes= */ 0) : refusal(shortage);
         return refusal == null ? null : refusal.toString();
+    }
+
+    /**
+     * Does the same for a segment that may be far from full, and gives back the room that it has
+     * not used. Returns whether it has ended.
+     */
+    boolean endQuietSegment() throws IOException {
+        if (!spare.isReady() && shortageOfSegment() != null) {
+            return false;
+        }
+        noteDurableEnd();
+        boolean isToCut = mayBeCut() && segmentWriter.stagedEnd() == notedEnd;
+        return rollOver(/* neededBytes= */ 0, isToCut) == null;
     }
 
     private boolean tooManySealsPending() {

@@ -293,6 +293,13 @@ final class Eraser implements AutoCloseable {
         return notes().next(partitionId);
     }
 
+    /**
+     * Whether the server should give no orders by itself: the last fifth is for those of clients.
+     */
+    boolean isCrowded() {
+        return confirmed.count() >= MAX_WAITING_TO_EXPIRE / 5 * 4;
+    }
+
     /** Whether more orders can wait, of those that need this feature. */
     boolean hasRoom(String feature) {
         return confirmed.count()

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.access.Access;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
@@ -39,6 +40,7 @@ final class Importer {
     private final OldPositions positions = new OldPositions();
     private final Map<Integer, Long> ends = new HashMap<>();
     private long ofUsers;
+    private long ofRules;
     private long ordersLeftOut;
     private long strays;
     private long added;
@@ -109,6 +111,11 @@ final class Importer {
                 tell(
                         "%,d lines of the stream $users, which set users, were left out; --users takes them"
                                 .formatted(ofUsers));
+            }
+            if (ofRules > 0) {
+                tell(
+                        "%,d lines of the stream $retention were left out; set the rules of this store with ERETAIN"
+                                .formatted(ofRules));
             }
             if (ordersLeftOut > 0) {
                 tell(
@@ -209,6 +216,11 @@ final class Importer {
             } else {
                 ordersLeftOut++;
             }
+            return;
+        }
+        if (OwnStreams.KEY_OF_RULES.toUuid().equals(event.partitionKey())
+                && event.stream().equals(OwnStreams.RETENTION.toString())) {
+            ofRules++;
             return;
         }
         if (!options.takesUsers()

@@ -15,7 +15,8 @@ final class StrayLines {
     private StrayLines() {}
 
     static boolean isOne(EventLine line) {
-        if (!line.stream().startsWith("$")) {
+        if (!line.stream().startsWith("$")
+                || line.stream().equals(OwnStreams.RETENTION.toString())) {
             return false;
         }
         StreamId stream = StreamId.of(line.stream());

@@ -4,6 +4,7 @@ import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -97,7 +98,7 @@ public record StreamOrder(
 
     private void begin(Client client, Maker maker, BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
-        if (OWN_STREAMS.contains(streamId)) {
+        if (OWN_STREAMS.contains(streamId) || OwnStreams.isOfRules(streamId, key)) {
             throw Words.because("stream " + streamId + " is the server's own");
         }
         String user = client.access().userName();

@@ -1,8 +1,11 @@
 package io.sierra.server.commands.keys;
 
+import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.OrderedTime;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
@@ -15,6 +18,7 @@ import io.sierra.server.connection.AppendReply;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,9 +64,32 @@ public final class AddCommand implements ServerCommand {
         public void write(Command.Write command, Appended appended, int leader, RespWriter out) {
             AppendedEvent stored = appended.events().getFirst();
             out.bulk(new EntryId(stored.timestampMillis(), stored.streamVersion()).toString());
-            if (trimWish != null) {
+            if (trimWish != null
+                    && !asks(trimWish, command.partitionKey(), stored.streamVersion())) {
                 client.commands().info().untrimmed().add(event.streamId());
             }
+        }
+
+        /** Asks for a trim of the entries up to this version; false if no rule allows it. */
+        private boolean asks(TrimWish wish, PartitionKey key, long version) {
+            StreamId streamId = event.streamId();
+            Node node = client.node();
+            return client.commands()
+                    .retention()
+                    .wish(streamId, key, () -> firstToKeep(wish, node, streamId, key, version + 1));
+        }
+
+        private static long firstToKeep(
+                TrimWish wish, Node node, StreamId streamId, PartitionKey key, long nextVersion)
+                throws IOException {
+            EntryId minId = wish.minId();
+            if (minId == null) {
+                return nextVersion - wish.maxLength();
+            }
+            long watermark = node.reader().watermark(node.partitioning().partitionOf(key));
+            return Math.min(
+                    nextVersion,
+                    new EntryPosition(node.reader(), streamId, key, watermark).from(minId));
         }
 
         @Override

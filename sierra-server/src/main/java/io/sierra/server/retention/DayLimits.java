@@ -1,0 +1,315 @@
+package io.sierra.server.retention;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PendingStreams;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.age.SegmentAges;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Carries out the rules {@code DAYS} in the partitions that this node leads: once a day, with one
+ * order for each rule and partition that has old events. Streams with groups of workers are
+ * exceptions of that order, and are trimmed one by one. For one thread.
+ */
+final class DayLimits {
+    /** Time between two orders of a rule: a little less than a day, as checks come late. */
+    private static final long INTERVAL_MILLIS = Duration.ofHours(24).minusMinutes(5).toMillis();
+
+    /** Time between two checks while no segment is old enough. */
+    private static final long CHECK_MILLIS = TimeUnit.MINUTES.toMillis(1);
+
+    /** Events that are read between two rests. */
+    private static final int STEP_EVENTS = 20_000;
+
+    /** Most streams with groups that an order names, or that are trimmed at once. */
+    private static final int MAX_NAMED = 200;
+
+    private static final EventSelection PREFIX_ORDERS =
+            new EventSelection(
+                    Long.MIN_VALUE,
+                    Long.MAX_VALUE,
+                    List.of(Expiry.Prefix.EVENT_NAME.getBytes(UTF_8)));
+
+    private final Node node;
+    private final SegmentAges ages;
+    private final Orders orders;
+    private final Trims trims;
+    private final BooleanSupplier rest;
+    private final byte[] name = new byte[StreamId.MAX_LENGTH_BYTES];
+    private final Map<Task, Long> dueMillis = new HashMap<>();
+    private final Map<Task, Cleared> cleared = new HashMap<>();
+
+    private record Task(Rule rule, int partitionId) {}
+
+    /**
+     * Fact about a partition: before a sequence it has no event with a prefix, except in these
+     * streams.
+     */
+    private record Cleared(long end, List<String> except) {
+        static final Cleared NOTHING = new Cleared(0, List.of());
+
+        /** First sequence that an order with other exceptions has to name. */
+        long endFor(List<String> others) {
+            return new HashSet<>(others).containsAll(except) ? end : 0;
+        }
+    }
+
+    /**
+     * Prepares the work.
+     *
+     * @param rest rests between two pieces of long work; returns false if the work is to end
+     */
+    DayLimits(Node node, SegmentAges ages, Orders orders, Trims trims, BooleanSupplier rest) {
+        this.node = node;
+        this.ages = ages;
+        this.orders = orders;
+        this.trims = trims;
+        this.rest = rest;
+    }
+
+    /** Looks at the clock, and gives the orders that are due. */
+    boolean step(Rules rules) throws IOException, RetentionException {
+        List<Rule> byDays = rules.keeping(Rule.Keep.DAYS);
+        dueMillis.keySet().removeIf(task -> !byDays.contains(task.rule));
+        cleared.keySet().removeIf(task -> !byDays.contains(task.rule));
+        if (byDays.isEmpty()) {
+            ages.watch().pause();
+            return false;
+        }
+        long now = ages.look();
+        if (ages.watch().jumpMillis() != 0) {
+            dueMillis.clear(); // times of a clock that may be wrong
+            return false;
+        }
+        Failures failures = new Failures();
+        for (Rule rule : byDays) {
+            for (int id = 0; id < node.partitioning().partitionCount(); id++) {
+                Task task = new Task(rule, id);
+                if (now >= dueMillis.getOrDefault(task, now)
+                        && node.leads(id)
+                        && node.failureOf(id) == null
+                        && orders.hasRoom(id)) {
+                    var _ = failures.attempt(() -> carryOut(rules, task, now));
+                }
+            }
+        }
+        return failures.throwIfAny();
+    }
+
+    private boolean carryOut(Rules rules, Task task, long nowMillis)
+            throws IOException, RetentionException {
+        goOn();
+        long end = node.agedEnd(task.partitionId, Duration.ofDays(task.rule.count()));
+        if (end == 0) {
+            dueMillis.put(task, nowMillis + CHECK_MILLIS);
+        } else if (task.rule.isPrefix()
+                ? expirePrefix(rules, task, end)
+                : trimEach(rules, task, end, keyed(streamsOf(task).next(/* count= */ 1)))) {
+            dueMillis.put(task, nowMillis + INTERVAL_MILLIS);
+        }
+        return false;
+    }
+
+    private void goOn() throws RetentionException {
+        if (!rest.getAsBoolean()) {
+            throw new RetentionException(new Failure.ShuttingDown());
+        }
+    }
+
+    private StreamPages streamsOf(Task task) {
+        return new StreamPages(node, task.rule.name(), id -> id == task.partitionId);
+    }
+
+    /** Lets the events before a sequence expire; returns false if it has to be done anew. */
+    private boolean expirePrefix(Rules rules, Task task, long end)
+            throws IOException, RetentionException {
+        if (!hasStreams(task)) {
+            return true;
+        }
+        List<KeyedStream> grouped = groupedStreams(task);
+        if (grouped.size() > MAX_NAMED
+                || grouped.stream().anyMatch(stream -> stream.id().toString().endsWith("*"))) {
+            return trimAll(rules, task, end); // no order can name these
+        }
+        List<String> except = new ArrayList<>(rules.within(task.rule));
+        Set<StreamId> spared = grouped.stream().map(KeyedStream::id).collect(Collectors.toSet());
+        spared.stream().map(StreamId::toString).sorted().forEach(except::add);
+        Cleared before = cleared.get(task);
+        long first = (before == null ? lastOrder(task) : before).endFor(except);
+        long events = count(rules, task, spared, first, end);
+        if (events > 0) {
+            NewEvent order =
+                    ExpiryOrders.prefix(task.partitionId, task.rule.name(), except, first, end);
+            Command.Append append = new Command.Append(Erasure.keyOf(task.partitionId), order);
+            if (!groupedStreams(task).equals(grouped)
+                    || !give(rules, List.of(new Orders.Order(task.rule, events, append)))) {
+                return false;
+            }
+        }
+        cleared.put(task, new Cleared(Math.max(first, end), except));
+        return trimEach(rules, task, end, grouped);
+    }
+
+    /** Streams with the prefix that have had a group of workers; if there are many, not all. */
+    private List<KeyedStream> groupedStreams(Task task) throws IOException {
+        StreamPages logs =
+                new StreamPages(
+                        node,
+                        PendingStreams.PREFIX + task.rule.name(),
+                        id -> id == task.partitionId);
+        List<KeyedStream> streams = new ArrayList<>();
+        while (logs.hasMore() && streams.size() <= MAX_NAMED) {
+            for (ListedStream log : logs.next(MAX_NAMED + 1)) {
+                String stream = log.streamId().toString().substring(PendingStreams.PREFIX.length());
+                if (!stream.isEmpty()) {
+                    streams.add(new KeyedStream(StreamId.of(stream), log.partitionKey()));
+                }
+            }
+        }
+        return streams;
+    }
+
+    private boolean trimAll(Rules rules, Task task, long end)
+            throws IOException, RetentionException {
+        StreamPages pages = streamsOf(task);
+        while (pages.hasMore()) {
+            if (!orders.hasRoom(task.partitionId)
+                    || !trimEach(rules, task, end, keyed(pages.next(MAX_NAMED)))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static List<KeyedStream> keyed(List<ListedStream> streams) {
+        return streams.stream().map(KeyedStream::of).toList();
+    }
+
+    private boolean hasStreams(Task task) throws IOException {
+        StreamPages pages = streamsOf(task);
+        return !pages.next(/* count= */ 1).isEmpty() || pages.hasMore();
+    }
+
+    /** Gives orders, unless the clock has jumped while they were made. */
+    private boolean give(Rules rules, List<Orders.Order> found)
+            throws IOException, RetentionException {
+        var _ = ages.look();
+        return ages.watch().jumpMillis() == 0 && orders.give(rules, found);
+    }
+
+    /** What the last order for a prefix has cleared, whichever node has given it. */
+    private Cleared lastOrder(Task task) throws IOException, RetentionException {
+        PartitionKey key = Erasure.keyOf(task.partitionId);
+        long watermark = node.reader().watermark(task.partitionId);
+        List<Cleared> found = new ArrayList<>();
+        long last = node.reader().streamVersion(Erasure.STREAM, key, watermark);
+        while (last >= 0 && found.isEmpty()) {
+            long first = Math.max(0, last + 1 - STEP_EVENTS);
+            long next =
+                    node.reader()
+                            .scanStream(
+                                    Erasure.STREAM,
+                                    key,
+                                    new ScanRange(
+                                            first, last, /* isBackwards= */ true, PREFIX_ORDERS),
+                                    Long.MAX_VALUE,
+                                    watermark,
+                                    event -> isOfOtherPrefix(event, task.rule, found));
+            last = next == ScanRange.NO_MORE ? first - 1 : next;
+            goOn();
+        }
+        return found.isEmpty() ? Cleared.NOTHING : found.getFirst();
+    }
+
+    private static boolean isOfOtherPrefix(EventView event, Rule rule, List<Cleared> found) {
+        byte[] payload = new byte[event.payloadLengthBytes()];
+        event.copyPayload(payload, 0);
+        Erasure order =
+                Erasure.parse(
+                        event.partitionId(),
+                        event.streamVersion(),
+                        /* segmentNumber= */ 0,
+                        event.timestampNanos(),
+                        payload);
+        if (order != null
+                && order.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
+                && prefix.equals(rule.name())) {
+            found.add(new Cleared(order.lastSequence() + 1, except));
+        }
+        return found.isEmpty();
+    }
+
+    /**
+     * Number of the events for which a rule counts in a range of sequences, outside some streams.
+     */
+    private long count(Rules rules, Task task, Set<StreamId> spared, long first, long end)
+            throws IOException, RetentionException {
+        long[] events = {0};
+        long next = first;
+        while (next != ScanRange.NO_MORE && next < end) {
+            next =
+                    node.reader()
+                            .scanPartition(
+                                    task.partitionId,
+                                    new ScanRange(next, end - 1, /* isBackwards= */ false),
+                                    STEP_EVENTS,
+                                    node.reader().watermark(task.partitionId),
+                                    event -> {
+                                        events[0] +=
+                                                isTaken(event, rules, task.rule, spared) ? 1 : 0;
+                                        return true;
+                                    });
+            goOn();
+        }
+        return events[0];
+    }
+
+    private boolean isTaken(EventView event, Rules rules, Rule rule, Set<StreamId> spared) {
+        int length = event.streamIdLengthBytes();
+        event.copyStreamId(name, 0);
+        return rule.equals(rules.of(name, length))
+                && (spared.isEmpty()
+                        || !spared.contains(StreamId.ofUtf8(Arrays.copyOf(name, length))));
+    }
+
+    /** Trims those of some streams for which a rule counts; returns the same as {@link #give}. */
+    private boolean trimEach(Rules rules, Task task, long end, List<KeyedStream> streams)
+            throws IOException, RetentionException {
+        List<Orders.Order> found = new ArrayList<>();
+        for (KeyedStream stream : streams) {
+            if (task.rule.equals(rules.of(stream.id()))) {
+                long before = trims.firstVersionFrom(stream, end);
+                Orders.Order order = trims.before(task.rule, stream, before, /* fewest= */ 1);
+                if (order != null) {
+                    found.add(order);
+                }
+                goOn();
+            }
+        }
+        return give(rules, found);
+    }
+}

@@ -1,0 +1,241 @@
+package io.sierra.server.retention;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.streams.StreamGroups;
+import io.sierra.storage.Features;
+import io.sierra.storage.age.ClockWatch;
+import io.sierra.storage.age.SegmentAges;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The rules of a store as one node has them, and its work for them. Nothing is trimmed in a store
+ * without the feature {@link Features#EXPIRED}, which the first rule gives it. Methods are for any
+ * thread and block, except where they say otherwise.
+ */
+public final class Retention implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
+
+    /** Pauses between two looks at the streams of groups. */
+    private static final int PAUSES_FOR_GROUPS = 60;
+
+    /** Longest time for which other nodes do not see what this one has trimmed in the counts. */
+    private static final long MAX_UNCOUNTED_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    /** Divisor of the rules' age that gives this time: counts of new rules are watched. */
+    private static final int UNCOUNTED_PART = 10;
+
+    private final Node node;
+    private final RetentionOptions options;
+    private final StoredRules stored;
+    private final Orders orders;
+    private final EventLimits limits;
+    private final GroupStates groups;
+    private final Wishes wishes;
+    private final Worker worker;
+
+    /** Null if the node has no segments. */
+    private final @Nullable DayLimits days;
+
+    /** Thread of the rules by days, whose work may take long. */
+    private final Worker daysWorker;
+
+    /** Whether that thread has read the latest rules once; for it alone. */
+    private boolean knowsDays;
+
+    /** Rules of the last step; for the worker alone, as all below. */
+    private @Nullable Rules followed;
+
+    private long followedSinceNanos;
+    private long countedNanos;
+
+    /** A trim that a client asks for. */
+    @FunctionalInterface
+    public interface Wish {
+        /** First version of the stream that is to stay. Asked later, on a thread that may wait. */
+        long firstToKeep() throws IOException;
+    }
+
+    /**
+     * Prepares the work for a node; {@link #start} begins it.
+     *
+     * @param workers groups of workers on streams, whose entries stay
+     */
+    public Retention(Node node, StreamGroups workers, RetentionOptions options) {
+        this.node = node;
+        this.options = options;
+        this.stored = new StoredRules(node);
+        this.orders = new Orders(node, stored);
+        Trims trims = new Trims(node, workers);
+        this.limits = new EventLimits(node, orders, trims);
+        this.groups =
+                new GroupStates(
+                        node, orders, trims, options.pause().multipliedBy(PAUSES_FOR_GROUPS));
+        this.worker =
+                new Worker("sierra-retention", options.pause(), this::step, this::storeCounts);
+        this.wishes = new Wishes(stored, orders, trims);
+        this.daysWorker =
+                new Worker("sierra-retention-days", options.pause(), this::stepDays, () -> false);
+        SegmentAges ages = node.ages();
+        this.days =
+                ages == null ? null : new DayLimits(node, ages, orders, trims, daysWorker::rest);
+    }
+
+    /** Starts the threads. To be called once. */
+    public void start() {
+        node.onShow(this::onShow);
+        worker.start();
+        daysWorker.start();
+    }
+
+    /** Sets a rule, in the place of one with the same pattern. */
+    public void set(Rule rule, @Nullable String user) throws IOException, RetentionException {
+        change("RuleSet", rules -> rules.with(rule), user);
+        LOG.info(
+                "rule for {}: {}{}",
+                rule.pattern(),
+                rule.keep(),
+                rule.count() == 0 ? "" : " " + rule.count());
+    }
+
+    /** Removes the rule with a pattern, if there is one: its streams follow a shorter one then. */
+    public void remove(String pattern, @Nullable String user)
+            throws IOException, RetentionException {
+        if (stored.latest().rules().has(pattern)) {
+            change("RuleRemoved", rules -> rules.without(pattern), user);
+            LOG.info("the rule for {} is removed", pattern);
+        }
+    }
+
+    private void change(String eventName, UnaryOperator<Rules> change, @Nullable String user)
+            throws IOException, RetentionException {
+        stored.change(eventName, state -> state.with(change.apply(state.rules())), user);
+        int partitionId = stored.partitionId();
+        node.showEverywhere(partitionId, node.reader().watermark(partitionId));
+        onShow(partitionId);
+    }
+
+    /** Lets a change count here before it is acknowledged. */
+    private void onShow(int partitionId) {
+        if (partitionId == stored.partitionId() && hasFeature()) {
+            try {
+                var _ = stored.refresh();
+            } catch (IOException | RetentionException e) {
+                LOG.debug("the rules are read later", e); // before the next order
+            }
+            orders.awaitThoseUnderWay();
+        }
+    }
+
+    /** All rules, in the order of their patterns. */
+    public List<RuleReport> list() throws IOException, RetentionException {
+        RuleState state = stored.latest().plus(orders.uncounted());
+        List<RuleReport> reports = new ArrayList<>();
+        for (Rule rule : state.rules().all()) {
+            reports.add(
+                    new RuleReport(
+                            rule,
+                            state.goneBy(rule),
+                            Survey.oldestMillis(node, state.rules(), rule)));
+        }
+        return reports;
+    }
+
+    /** Says for people what a rule would take. */
+    public String lossBy(Rule rule) throws IOException, RetentionException {
+        return Survey.lossBy(node, stored.latest().rules().with(rule), rule);
+    }
+
+    /**
+     * Asks for a trim, which comes later and only when it is worth an order. Never blocks.
+     *
+     * @return false if the stream has no rule {@code ASKED}, and so nothing goes
+     */
+    public boolean wish(StreamId streamId, PartitionKey key, Wish wish) {
+        Rule rule = stored.rules().of(streamId);
+        boolean isAllowed = rule != null && rule.keep() == Rule.Keep.ASKED;
+        if (isAllowed) {
+            wishes.add(new KeyedStream(streamId, key), wish);
+        }
+        return isAllowed;
+    }
+
+    /** Tells this node that its clock is right, see {@link ClockWatch#confirm}. */
+    public void confirmTime(long operatorMillis, boolean wasWrong)
+            throws IOException, RetentionException {
+        SegmentAges ages = node.ages();
+        try {
+            if (ages != null) {
+                ages.watch().confirm(operatorMillis, wasWrong);
+            }
+        } catch (IllegalArgumentException e) {
+            throw new RetentionException(
+                    new Failure.InvalidArgument(String.valueOf(e.getMessage())));
+        } catch (IOException e) {
+            throw new RetentionException(
+                    "ERR the confirmation cannot be stored: " + e.getMessage());
+        }
+    }
+
+    private boolean hasFeature() {
+        return node.features().contains(Features.EXPIRED);
+    }
+
+    private boolean step() throws IOException, RetentionException {
+        if (!hasFeature()) {
+            if (options.isEnabled()) {
+                stored.change("RetentionEnabled", state -> state, /* user= */ null);
+            }
+            return false;
+        }
+        Rules rules = (followed == null ? stored.latest() : stored.refresh()).rules();
+        long now = System.nanoTime();
+        if (!Objects.equals(rules, followed)) {
+            followed = rules;
+            followedSinceNanos = now;
+            countedNanos = now;
+        }
+        Failures failures = new Failures();
+        boolean hasMore = failures.attempt(() -> limits.step(rules));
+        hasMore |= failures.attempt(() -> groups.step(rules));
+        hasMore |= failures.attempt(wishes::step);
+        long uncountedNanos =
+                Math.min((now - followedSinceNanos) / UNCOUNTED_PART, MAX_UNCOUNTED_NANOS);
+        if (now - countedNanos >= Math.max(uncountedNanos, options.pause().toNanos())) {
+            countedNanos = now;
+            hasMore |= failures.attempt(this::storeCounts);
+        }
+        return hasMore || failures.throwIfAny();
+    }
+
+    private boolean stepDays() throws IOException, RetentionException {
+        if (days == null || !hasFeature()) {
+            return false;
+        }
+        RuleState state = knowsDays ? stored.refresh() : stored.latest();
+        knowsDays = true;
+        return days.step(state.rules());
+    }
+
+    private boolean storeCounts() throws IOException, RetentionException {
+        orders.storeCounts();
+        return false;
+    }
+
+    /** Ends the work. To be called before the node is closed. */
+    @Override
+    public void close() {
+        daysWorker.close();
+        worker.close();
+    }
+}

@@ -1,0 +1,22 @@
+package io.sierra.server.retention;
+
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.ErrorReplies;
+
+/** A change of the rules or an order that is refused. The message is an error reply. */
+public final class RetentionException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    RetentionException(String reply) {
+        super(reply);
+    }
+
+    RetentionException(Failure failure) {
+        this(ErrorReplies.of(failure));
+    }
+
+    /** Text of the error reply. */
+    public String reply() {
+        return String.valueOf(getMessage());
+    }
+}

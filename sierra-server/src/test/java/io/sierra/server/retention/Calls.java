@@ -1,0 +1,126 @@
+package io.sierra.server.retention;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.ShiftedClock;
+import io.sierra.storage.age.SegmentAges;
+import io.sierra.storage.erase.Erasure;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+
+/** Commands of one client, and the waits that tests of rules share. */
+record Calls(RespClient client) implements AutoCloseable {
+    private static String[] words(String command) {
+        return new String(command.getBytes(UTF_8), ISO_8859_1).split(" ", -1);
+    }
+
+    Reply call(String command) {
+        try {
+            return Reply.parse(client.call(words(command)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    Reply ok(String command) {
+        Reply reply = call(command);
+        assertThat(reply.isError()).as("%s: %s", command, reply.text()).isFalse();
+        return reply;
+    }
+
+    String error(String command) {
+        Reply reply = call(command);
+        assertThat(reply.isError()).as(command).isTrue();
+        return new String(reply.text().getBytes(ISO_8859_1), UTF_8);
+    }
+
+    void repeat(int times, String command) throws IOException {
+        client.sendRaw(RespClient.request(words(command)).repeat(times));
+        for (int i = 0; i < times; i++) {
+            assertThat(client.readFrame()).doesNotStartWith("-");
+        }
+    }
+
+    void append(String stream, int events) throws IOException {
+        repeat(events, "EAPPEND " + stream + " Measured PAYLOAD 21.5");
+    }
+
+    /** Version of a stream's oldest event; -1 if it has none. */
+    long first(String stream) {
+        return firstOf("ESCAN " + stream + " - + COUNT 1");
+    }
+
+    long firstOf(String scan) {
+        List<Reply> events = ok(scan).events();
+        return events.isEmpty() ? -1 : events.getFirst().get("stream_version").number();
+    }
+
+    void awaitFirst(String stream, long version) throws InterruptedException {
+        RealCluster.await(stream + " begins at " + version, () -> first(stream) == version);
+    }
+
+    /** Orders with a name in all partitions. */
+    List<String> orders(String name, int partitions) {
+        return IntStream.range(0, partitions)
+                .mapToObj(
+                        id -> ok("ESCAN $erased - + COUNT 1000 PARTITION_KEY " + Erasure.keyOf(id)))
+                .flatMap(page -> page.events().stream())
+                .filter(event -> event.get("event_name").text().equals(name))
+                .map(event -> event.get("payload").text())
+                .toList();
+    }
+
+    long gone(int rule) {
+        return ok("ERETAIN").elements().get(rule).get("gone").number();
+    }
+
+    /** Lets days pass, in steps that are no jumps. */
+    static void pass(int days, ShiftedClock clock, Node node) throws IOException {
+        for (int i = 0; i < 2 * days; i++) {
+            var _ = ages(node).look();
+            clock.shift(Duration.ofHours(12));
+        }
+        var _ = ages(node).look();
+    }
+
+    /** Lets a day pass, and waits until the segment with a stream's last event has ended. */
+    void endDay(String stream, ShiftedClock clock, Node node) throws Exception {
+        int bucket = bucketOf(stream, node);
+        int before = segments(bucket, node);
+        pass(1, clock, node);
+        RealCluster.await("a segment ends", () -> segments(bucket, node) > before);
+        var _ = ages(node).look(); // a jump from here on leaves the new one out of doubt
+    }
+
+    static int partitionOf(String stream, Node node) {
+        return node.partitioning().partitionOf(node.keyRule().keyOf(StreamId.of(stream)));
+    }
+
+    static int bucketOf(String stream, Node node) {
+        return node.partitioning().bucketOf(partitionOf(stream, node));
+    }
+
+    static int segments(int bucket, Node node) {
+        return node.status().buckets().get(bucket).segments();
+    }
+
+    static SegmentAges ages(Node node) {
+        return Objects.requireNonNull(node.ages());
+    }
+
+    @Override
+    public void close() throws IOException {
+        client.close();
+    }
+}

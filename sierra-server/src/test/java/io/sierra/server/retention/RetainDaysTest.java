@@ -1,0 +1,214 @@
+package io.sierra.server.retention;
+
+import static io.sierra.server.testing.RealCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Rules by days on a lone node, with a clock that the tests set. */
+class RetainDaysTest extends OneNodeTest {
+    private void pass(int days) throws IOException {
+        Calls.pass(days, clock, server.node());
+    }
+
+    private void endDay() throws Exception {
+        calls.endDay("t-1", clock, server.node());
+    }
+
+    private long agedEnd(int days) throws IOException {
+        return server.node()
+                .agedEnd(Calls.partitionOf("t-1", server.node()), Duration.ofDays(days));
+    }
+
+    private void awaitDoubt() throws InterruptedException {
+        await(
+                "the clock is in doubt",
+                () -> !calls.ok("INFO persistence").text().contains("retention_clock_jump_ms:0\r"));
+    }
+
+    private String confirmation() {
+        return "ERETAIN CLOCK " + clock.instant().toString().substring(0, "2026-12-26".length());
+    }
+
+    @Test
+    void oldSegments_expireWithAnOrderADay_whateverTheTimesOfTheirEvents() throws Exception {
+        calls.ok("ERETAIN t-* DAYS 3");
+        calls.ok("ERETAIN t-keep* FOREVER");
+        calls.ok("ERETAIN 客户 DAYS 3");
+        for (String stream : List.of("t-1", "t-keep", "客户", "客户-1")) {
+            calls.append(stream, 2);
+        }
+        endDay();
+        calls.repeat(3, "EAPPEND t-1 Imported TIMESTAMP 1000");
+        calls.append("客户", 1);
+        endDay();
+        pass(1);
+        assertThat(agedEnd(3)).isZero();
+        assertThat(calls.first("t-1")).isZero();
+
+        pass(1);
+        calls.awaitFirst("t-1", 2);
+        calls.awaitFirst("客户", 2);
+        restart();
+        pass(1);
+        calls.awaitFirst("t-1", -1);
+        calls.awaitFirst("客户", -1);
+
+        assertThat(calls.first("t-keep")).isZero();
+        assertThat(calls.first("客户-1")).isZero();
+        List<String> orders = calls.orders("PrefixExpired", PARTITIONS);
+        assertThat(orders).hasSize(2);
+        assertThat(orders.getLast())
+                .as("goes on behind the first")
+                .doesNotContain("\"first_sequence\":0");
+        await("all are counted", () -> calls.gone(0) == 5);
+    }
+
+    @Test
+    void exceptionThatIsRemoved_losesItsOldEventsFirst() throws Exception {
+        calls.ok("ERETAIN t-* DAYS 1");
+        calls.ok("ERETAIN t-{a}-keep FOREVER");
+        calls.append("t-{a}-keep", 2);
+        calls.append("t-{a}", 2);
+        endDay();
+        pass(1);
+        calls.awaitFirst("t-{a}", -1);
+
+        calls.ok("ERETAIN t-{a}-keep REMOVE");
+        pass(1);
+        calls.awaitFirst("t-{a}-keep", -1);
+    }
+
+    /** A name that ends with a star cannot be an exception of an order. */
+    @ParameterizedTest
+    @CsvSource({"t-{a}-jobs, 1", "t-{a}*, 0"})
+    void pendingEntries_stayUntilTheyAreAcknowledged(String jobs, int prefixOrders)
+            throws Exception {
+        calls.ok("ERETAIN t-* DAYS 1");
+        calls.append("t-{a}-plain", 2);
+        calls.repeat(2, "XADD " + jobs + " * a 1");
+        String pending = calls.ok("XADD " + jobs + " * a 1").text();
+        calls.ok("XADD " + jobs + " * a 1");
+        calls.ok("XGROUP CREATE " + jobs + " g 0");
+        calls.ok("XREADGROUP GROUP g w COUNT 2 NOACK STREAMS " + jobs + " >");
+        calls.ok("XREADGROUP GROUP g w COUNT 1 STREAMS " + jobs + " >");
+        endDay();
+        pass(1);
+        calls.awaitFirst("t-{a}-plain", -1);
+        calls.awaitFirst(jobs, 2);
+
+        calls.ok("XACK " + jobs + " g " + pending);
+        pass(1);
+        calls.awaitFirst(jobs, -1);
+        assertThat(calls.orders("PrefixExpired", PARTITIONS)).hasSize(prefixOrders);
+    }
+
+    @Test
+    void endedSegment_givesBackItsRoom() throws Exception {
+        calls.ok("ERETAIN t-* DAYS 30");
+        calls.append("t-1", 2);
+        endDay();
+        pass(3);
+
+        assertThat(Calls.segments(0, server.node())).as("none ends without events").isEqualTo(2);
+        Path first = directory.resolve(new SegmentId(0, 0, 0).dataFile());
+        await("it is short", () -> first.toFile().length() < 10_000);
+        restart();
+        assertThat(calls.ok("ESCAN t-1 - +").events()).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void jump_holdsOrdersUntilTheTimeIsConfirmed(boolean isWhileOff) throws Exception {
+        calls.ok("ERETAIN t-* DAYS 3");
+        calls.append("t-1", 2);
+        endDay();
+        String yesterdays = confirmation();
+        if (isWhileOff) {
+            stop();
+        }
+        clock.shift(Duration.ofDays(30));
+        if (isWhileOff) {
+            start();
+        }
+        awaitDoubt();
+        restart();
+        awaitDoubt();
+        assertThat(agedEnd(3)).isZero();
+        assertThat(calls.error(yesterdays)).contains("set the clock first");
+        assertThat(calls.first("t-1")).isZero();
+
+        calls.ok(confirmation());
+        calls.awaitFirst("t-1", -1);
+    }
+
+    @Test
+    void clockThatWasBehind_daysCountFromItsCorrection() throws Exception {
+        calls.ok("ERETAIN t-* DAYS 3");
+        calls.append("t-1", 2);
+        endDay();
+        clock.shift(Duration.ofDays(30));
+        awaitDoubt();
+
+        calls.ok(confirmation() + " CORRECTED");
+        restart();
+        pass(2);
+        assertThat(agedEnd(3)).isZero();
+        pass(1);
+        calls.awaitFirst("t-1", -1);
+    }
+
+    @Test
+    void segmentsBegunInThePast_tellNoAge() throws Exception {
+        calls.ok("ERETAIN t-* DAYS 3");
+        calls.append("t-1", 2);
+        pass(0);
+        clock.shift(Duration.ofDays(-20));
+        await("a segment is begun", () -> Calls.segments(0, server.node()) == 2);
+        clock.shift(Duration.ofDays(20));
+        awaitDoubt();
+
+        calls.ok(confirmation());
+        assertThat(agedEnd(3)).isZero();
+        pass(3);
+        calls.awaitFirst("t-1", -1);
+    }
+
+    /** No rule was there to watch the clock. */
+    @ParameterizedTest
+    @CsvSource({"-20, 20", "0, 3000"})
+    void segmentsOfAWrongClockBeforeTheRule_tellNoAge(int daysWrong, int daysToRight)
+            throws Exception {
+        calls.append("t-1", 2);
+        clock.shift(Duration.ofDays(daysWrong));
+        calls.repeat(5, "EAPPEND filler Filled PAYLOAD " + "x".repeat(1 << 20));
+        assertThat(Calls.segments(0, server.node())).isEqualTo(2);
+        clock.shift(Duration.ofDays(daysToRight));
+
+        calls.ok("ERETAIN t-* DAYS 3");
+        await("a segment is begun", () -> Calls.segments(0, server.node()) == 3);
+        assertThat(agedEnd(3)).isZero();
+        pass(3);
+        calls.awaitFirst("t-1", -1);
+    }
+
+    @Test
+    void damagedNotesOfTheClock_needAConfirmation() throws Exception {
+        calls.ok("ERETAIN t-* DAYS 3");
+        stop();
+        Files.writeString(directory.resolve("clock.txt"), "look 17");
+        start();
+
+        awaitDoubt();
+        calls.ok(confirmation());
+        assertThat(calls.ok("INFO persistence").text()).contains("retention_clock_jump_ms:0\r");
+    }
+}
