@@ -8,10 +8,7 @@ import io.sierra.cluster.NodeStatus.Indexes;
 import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.Features;
-<<<<<<< HEAD
-=======
 import io.sierra.storage.age.SegmentAges;
->>>>>>> 5a318a06 (retention: ERETAIN keeps events for days or up to a number)
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.backup.LastBackup;
 import java.nio.file.Path;
