@@ -120,6 +120,21 @@ class ReadEntriesTest extends ServedTest<RealServer> {
     }
 
     @Test
+    void trimmedEntries_keepTheirPlaces() throws IOException {
+        append("s", 1, 2, 3);
+        call("ETRIM s KEEP 1");
+        assertThat(ids("XREAD STREAMS s 0")).isEqualTo("3-2");
+        assertThat(ids("XREAD STREAMS s 1-0")).isEqualTo("3-2");
+
+        call("ETRIM s ALL");
+        assertThat(call("XREAD STREAMS s s s 0 + 3-2")).isEqualTo("nil");
+        assertThat(call("XADD s 0-0 a b")).isEqualTo(AddEntriesTest.TAKEN);
+        assertThat(call("XADD s 4-3 a b")).isEqualTo("4-3");
+        assertThat(ids("XREAD STREAMS s 3-2")).isEqualTo("4-3");
+        assertThat(ids("XREAD STREAMS s +")).isEqualTo("4-3");
+    }
+
+    @Test
     void block_waitsForAnEntry_beyondTheLimitOfPolls() throws Exception {
         append("s", 1);
         try (RespClient reader = server.connect()) {
