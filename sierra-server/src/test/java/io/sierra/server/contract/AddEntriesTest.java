@@ -149,6 +149,15 @@ class AddEntriesTest extends ServedTest<RealServer> {
     }
 
     @Test
+    void noMkStream_addsToAStreamThatAGroupHasMade() throws IOException {
+        assertThat(call("XADD 客户 NOMKSTREAM * a b")).isEqualTo("nil");
+        assertThat(call("XGROUP CREATE 客户 größe $ MKSTREAM")).isEqualTo("OK");
+
+        assertThat(call("EAPPEND 客户 E EXPECTED_VERSION exists")).startsWith("WRONGVER");
+        assertThat(call("XADD 客户 NOMKSTREAM * a b")).endsWith("-0");
+    }
+
+    @Test
     void idmp_givesTheFirstAnswer() throws IOException {
         String first = call("XADD s IDMP größe 客户 * a b");
         call("XADD s " + FUTURE + "-* a b");
