@@ -9,7 +9,7 @@
 # of rounds take turns, and their medians are compared. A round that erases begins with the orders, which another
 # connection gives one after the other, and has to end before the files are done.
 #
-# Also: SEGMENTS (of 40,000 events; a real one holds many of these),
+# Also: ORDER (EERASE or ETRIM), SEGMENTS (of 40,000 events; a real one holds many of these),
 # ERASURES (in a round), RATE (appends a second), SECONDS_EACH (of a round), ROUNDS (of each kind),
 # BENCH_DIR (the disk; 1 GB), SIERRADB (the launcher), SIERRA_PORT. Needs redis-cli, redis-benchmark and a JDK.
 set -euo pipefail
@@ -20,6 +20,8 @@ erasures=${ERASURES:-10000}
 rate=${RATE:-1000}
 seconds_each=${SECONDS_EACH:-20}
 rounds=${ROUNDS:-5}
+order=${ORDER:-EERASE}
+[ "$order" = ETRIM ] && range=ALL || range="- +"
 marker="lives in street $RANDOM$RANDOM"
 
 append() { # seconds
@@ -37,8 +39,8 @@ erase() { # round
   sleep $((seconds_each / 5 + 1))
   start=$(date +%s)
   {
-    echo "EERASE person-$1 - +"
-    seq -f 'EERASE s-%012.0f - +' $((($1 - 1) * erasures + 1)) $(($1 * erasures - 1))
+    echo "$order person-$1 $range"
+    seq -f "$order s-%012.0f $range" $((($1 - 1) * erasures + 1)) $(($1 * erasures - 1))
   } | redis-cli -p "$sierra_port" >/dev/null
   until [ "$(waiting)" = 0 ]; do sleep 1; done
   echo $(($(date +%s) - start))

@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The first erasure and the first long stream id of a cluster in which released programs take part.
- * Neither may be stored before each node has confirmed that it can read it.
+ * The first erasure, trim and long stream id of a cluster in which released programs take part.
+ * None may be stored before each node has confirmed that it can read it.
  */
 final class FirstRecordScenario implements AutoCloseable {
     /** Release that knows neither kind of record. */
@@ -48,6 +48,9 @@ final class FirstRecordScenario implements AutoCloseable {
         }
         try (FirstRecordScenario scenario = new FirstRecordScenario(run, withoutFeatures)) {
             scenario.afterAnOrderThatCameTooEarly(withoutProposals);
+        }
+        try (FirstRecordScenario scenario = new FirstRecordScenario(run, withoutProposals)) {
+            scenario.besideReleaseWithoutExpiry(withoutProposals);
         }
     }
 
@@ -113,6 +116,32 @@ final class FirstRecordScenario implements AutoCloseable {
         first.awaitReady();
         erase(first, 1);
         run.say("%s: confirms, and erases on while a node is down", WITHOUT_PROPOSALS);
+    }
+
+    private void besideReleaseWithoutExpiry(Path release) throws IOException, InterruptedException {
+        ClusterNode first = cluster.nodes().getFirst();
+        ClusterNode last = cluster.nodes().getLast();
+        begin();
+        for (ClusterNode node : cluster.nodes().subList(0, last.index())) {
+            restart(node, run.home());
+        }
+        String refusal = "until node %d, which has version".formatted(last.index());
+        for (int i = 0; i < STREAMS; i++) {
+            requireText(call(first, "ETRIM", stream(i), "ALL"), refusal);
+            requireText(awaitSuccess(last, "EAPPEND", stream(i), "Moved"), "stream_version");
+        }
+        requireText(call(first, "ERETAIN", "größe-*", "EVENTS", 1), refusal);
+        requireFeature("expired", false);
+
+        restart(last, run.home());
+        requireText(awaitSuccess(first, "ETRIM", stream(0), "KEEP", 1), "first_version");
+        requireFeature("expired", true);
+        stop(last);
+        last.use(release);
+        last.launch();
+        Violation.unless(
+                !last.server().awaitReady(), "the old program opens a store that has trimmed");
+        run.say("%s: takes part until the first order to trim", WITHOUT_PROPOSALS);
     }
 
     /** Follows the manual's way out: the old nodes have stored the order as any other event. */

@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
             LatencyCommand.class,
             SizeFillCommand.class,
             SizeCommand.class,
+            YearCommand.class,
             ClientCommand.class,
             ProjectCommand.class,
             WorkersCommand.class

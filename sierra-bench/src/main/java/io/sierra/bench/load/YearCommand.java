@@ -1,0 +1,124 @@
+package io.sierra.bench.load;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.read.ExpiryOrders;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * A year of events without a server, once kept for ever and once with the orders that a rule of 30
+ * days for nine tenths of them gives.
+ */
+@Command(name = "year", description = "Bytes of a store after a year, without and with a rule.")
+final class YearCommand implements Callable<Integer> {
+    private static final int DAYS = 365;
+    private static final int KEPT_DAYS = 30;
+    private static final String EXPIRING = "telemetry-";
+    private static final int SENSORS = 100;
+    private static final int EVENTS_OF_AN_ORDER = 5;
+    private static final byte[] NAME = "Measured".getBytes(StandardCharsets.UTF_8);
+    private static final long POLL_NANOS = 1_000_000;
+
+    @Option(names = "--dir", required = true)
+    Path directory = Path.of("");
+
+    @Option(names = "--events-a-day", defaultValue = "10000")
+    int eventsADay;
+
+    @Option(names = "--segment-bytes", defaultValue = "2097152")
+    long segmentBytes;
+
+    @Override
+    public Integer call() throws IOException {
+        long without = bytesAfterAYear(directory.resolve("for-ever"), /* hasRule= */ false);
+        long with = bytesAfterAYear(directory.resolve("rule"), /* hasRule= */ true);
+        System.out.printf(
+                "%d bytes without a rule, %d with it: %.3f%n",
+                without, with, (double) with / without);
+        return 0;
+    }
+
+    private long bytesAfterAYear(Path store, boolean hasRule) throws IOException {
+        StoreOptions options =
+                StoreOptions.defaults()
+                        .withPartitioning(32, 1)
+                        .withSegmentSizeBytes(segmentBytes)
+                        .withEraseDelayMillis(0);
+        try (EventStore events = EventStore.open(store, options)) {
+            Random random = new Random(1);
+            List<long[]> ends = new ArrayList<>(List.of(new long[32]));
+            long orderEvents = 0;
+            for (int day = 1; day <= DAYS; day++) {
+                List<CompletableFuture<AppendResult>> appends = new ArrayList<>();
+                for (int i = 0; i < eventsADay; i++) {
+                    String stream =
+                            random.nextInt(10) == 0
+                                    ? "order-%010d".formatted(orderEvents++ / EVENTS_OF_AN_ORDER)
+                                    : "%s%06d".formatted(EXPIRING, random.nextInt(SENSORS));
+                    appends.add(
+                            events.appendAsync(
+                                    new NewEvent(
+                                            StreamId.of(stream),
+                                            NAME,
+                                            /* id= */ null,
+                                            ExpectedVersion.any(),
+                                            NewEvent.NOW,
+                                            new byte[100],
+                                            new byte[0])));
+                }
+                appends.forEach(append -> requireStored(append.join()));
+                ends.add(events.reader().watermarks(events.partitioning()));
+                if (hasRule && day > KEPT_DAYS) {
+                    expire(events, ends.get(day - KEPT_DAYS - 1), ends.get(day - KEPT_DAYS));
+                }
+            }
+            while (events.eraseStatus(null).waiting() > 0) {
+                events.eraseWhatIsDue();
+                LockSupport.parkNanos(100 * POLL_NANOS);
+            }
+        }
+        try (Stream<Path> files = Files.walk(store)) {
+            return files.filter(Files::isRegularFile)
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
+        }
+    }
+
+    /** Lets the telemetry of one day expire. */
+    private static void expire(EventStore events, long[] firsts, long[] ends) {
+        IntStream.range(0, ends.length)
+                .mapToObj(id ->
+                        events.appendAsync(
+                                Erasure.keyOf(id),
+                                List.of(
+                                        ExpiryOrders.prefix(
+                                                id, EXPIRING, List.of(), firsts[id], ends[id]))))
+                .toList()
+                .forEach(append -> requireStored(append.join()));
+    }
+
+    private static void requireStored(AppendResult result) {
+        if (result instanceof AppendResult.Refused(Failure failure)) {
+            throw new IllegalStateException(failure.toString());
+        }
+    }
+}
