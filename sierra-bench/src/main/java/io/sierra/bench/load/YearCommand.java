@@ -9,15 +9,16 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.ExpiryOrders;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -36,7 +37,8 @@ final class YearCommand implements Callable<Integer> {
     private static final int SENSORS = 100;
     private static final int EVENTS_OF_AN_ORDER = 5;
     private static final byte[] NAME = "Measured".getBytes(StandardCharsets.UTF_8);
-    private static final long POLL_NANOS = 1_000_000;
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(25);
 
     @Option(names = "--dir", required = true)
     Path directory = Path.of("");
@@ -93,14 +95,28 @@ final class YearCommand implements Callable<Integer> {
             }
             while (events.eraseStatus(null).waiting() > 0) {
                 events.eraseWhatIsDue();
-                LockSupport.parkNanos(100 * POLL_NANOS);
+                LockSupport.parkNanos(POLL_NANOS);
             }
+            awaitIndexes(store);
         }
-        try (Stream<Path> files = Files.walk(store)) {
-            return files.filter(Files::isRegularFile)
-                    .mapToLong(file -> file.toFile().length())
-                    .sum();
-        }
+        return bytesOf(store);
+    }
+
+    /** Waits until indexes are merged, and those of expired events are written again. */
+    private static void awaitIndexes(Path store) {
+        long before;
+        do {
+            before = bytesOf(store);
+            LockSupport.parkNanos(QUIET_NANOS);
+        } while (bytesOf(store) != before);
+    }
+
+    /** Bears files that go meanwhile. */
+    private static long bytesOf(Path path) {
+        File[] children = path.toFile().listFiles();
+        return children == null
+                ? path.toFile().length()
+                : Stream.of(children).mapToLong(child -> bytesOf(child.toPath())).sum();
     }
 
     /** Lets the telemetry of one day expire. */
