@@ -371,14 +371,36 @@ final class ErasingTest {
         }
     }
 
+    /** A replica ends its segment for each batch, whether that has erased events or not. */
+    @Test
+    void segmentThatEndsForABatch_keepsNoUnusedRoom() throws IOException {
+        try (EventStore store =
+                openReplica(
+                        OPTIONS.withSegmentSizeBytes(4 << 20), /* spareAfterBytes= */ 100_000)) {
+            stage(store, OTHER.defaultPartitionKey(), event(OTHER, "kept", id(1)));
+            stage(store, Erasure.keyOf(0), order());
+            store.bucket(0).confirm(0, 2);
+
+            carryOut(store);
+
+            assertThat(sizeOf(new SegmentId(0, 0, 0).dataFile())).isLessThan(2_000);
+            assertThat(read(store, OTHER)).hasSize(1);
+        }
+        requireWhole(disk);
+    }
+
     /** A store of a cluster, in which nothing is confirmed before {@link BucketStore#confirm}. */
     private EventStore openReplica(StoreOptions options) throws IOException {
+        return openReplica(options, /* spareAfterBytes= */ Long.MAX_VALUE);
+    }
+
+    private EventStore openReplica(StoreOptions options, long spareAfterBytes) throws IOException {
         background = new SteppedBackground(2);
         EventStore store =
                 EventStore.open(
                         disk,
                         options,
-                        new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 20),
+                        new SegmentLengths(spareAfterBytes, Long.MAX_VALUE, /* maxEvents= */ 20),
                         background,
                         (InstantSource) () -> Instant.ofEpochMilli(nowMillis),
                         /* seed= */ 1,

@@ -511,7 +511,9 @@ final class Eraser implements AutoCloseable {
                             .expiring(ofBatch::expire, runs)
                             .passingDamage()
                             .restingUnless(task::isClosed);
-            boolean isNeeded = eraser.isNeeded(open(segment), end.dataEnd());
+            boolean isNeeded =
+                    eraser.isNeeded(open(segment), end.dataEnd())
+                            || isMostlyUnused(segment, end.dataEnd());
             if (isNeeded) {
                 archive.beforeErasing(segmentNumber);
                 write(eraser, segment, end.dataEnd());
@@ -533,6 +535,13 @@ final class Eraser implements AutoCloseable {
         } catch (CorruptSegmentException e) {
             passSegment(segment, String.valueOf(e.getMessage()));
             return false;
+        }
+    }
+
+    /** Whether a file has far more room than frames: its segment may have ended for this batch. */
+    private boolean isMostlyUnused(SegmentId segment, long dataEnd) throws IOException {
+        try (DeviceFile file = open(segment)) {
+            return file.size() - 2 * dataEnd > files.lengths().spareAfterBytes();
         }
     }
 
