@@ -1,7 +1,8 @@
 package io.sierra.storage.erase;
 
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.index.StreamHash;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
@@ -133,8 +134,13 @@ public final class GoneRuns {
         }
         List<LostEntries.Versions> versions = new ArrayList<>(highest.size());
         highest.forEach((stream, version) -> {
-            StreamKey key = StreamKey.of(stream, entry.partitionId());
-            versions.add(new LostEntries.Versions(key.high(), key.low(), version, /* count= */ 1));
+            PartitionKey name = stream.defaultPartitionKey();
+            versions.add(
+                    new LostEntries.Versions(
+                            StreamHash.high(name, entry.partitionId()),
+                            StreamHash.low(name, entry.partitionId()),
+                            version,
+                            /* count= */ 1));
         });
         return versions;
     }

@@ -2,6 +2,7 @@ package io.sierra.storage.read;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.index.StreamHash;
 
 /**
  * Key of a stream in the indexes: the 122 hash bits of its name's version 5 UUID, mixed with its
@@ -9,13 +10,11 @@ import io.sierra.protocol.id.StreamId;
  * reader that follows a key to a frame compares the name there.
  */
 public record StreamKey(long high, long low) {
-    private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
 
     /** Key of the stream with this name in this partition. */
     public static StreamKey of(StreamId streamId, int partitionId) {
         PartitionKey name = streamId.defaultPartitionKey();
-        long salt = (partitionId + 1) * GOLDEN_RATIO;
-        return new StreamKey(name.mostSignificantBits() ^ salt, name.leastSignificantBits() ^ salt);
+        return new StreamKey(StreamHash.high(name, partitionId), StreamHash.low(name, partitionId));
     }
 
     /** Key under which the index has the orders that have ended the lives of a stream. */

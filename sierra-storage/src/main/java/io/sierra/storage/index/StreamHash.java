@@ -1,0 +1,22 @@
+package io.sierra.storage.index;
+
+import io.sierra.protocol.id.PartitionKey;
+
+/** Halves of a stream's key in the indexes, by the version 5 UUID of its name and its partition. */
+public final class StreamHash {
+    private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
+
+    private StreamHash() {}
+
+    public static long high(PartitionKey name, int partitionId) {
+        return name.mostSignificantBits() ^ salt(partitionId);
+    }
+
+    public static long low(PartitionKey name, int partitionId) {
+        return name.leastSignificantBits() ^ salt(partitionId);
+    }
+
+    private static long salt(int partitionId) {
+        return (partitionId + 1) * GOLDEN_RATIO;
+    }
+}
