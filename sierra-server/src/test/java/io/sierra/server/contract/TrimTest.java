@@ -12,6 +12,7 @@ import io.sierra.server.testing.ServedTest;
 import io.sierra.storage.Features;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +83,24 @@ class TrimTest extends ServedTest<RealServer> {
         assertThat(line("EAPPEND 客户-1 A EXPECTED_VERSION exists")).startsWith("-WRONGVER");
         assertThat(line("EAPPEND 客户-1 A EXPECTED_VERSION empty")).contains("stream_version :5 ");
         assertThat(line("ESLIFE 客户-1")).startsWith("*8 begins :5 first_version :5 last_version :5");
+    }
+
+    @Test
+    void listsAndCounts_leaveExpiredEventsOut() throws IOException {
+        call("EAPPEND größe Named");
+        call("ETRIM größe ALL");
+        call("ETRIM 客户-1 KEEP 2");
+
+        assertThat(line("KEYS *")).contains("客户-1").doesNotContain("größe");
+        assertThat(line("XLEN 客户-1")).isEqualTo(":2");
+        assertThat(line("ECOUNT PREFIX 客户")).isEqualTo("*4 streams :1 events :2");
+        assertThat(line("ECOUNT PREFIX größe")).isEqualTo("*4 streams :0 events :0");
+        assertThat(call("ECOUNT").get("events").number()).as("with the orders").isEqualTo(4);
+        // INFO does not wait long for its count.
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        while (!line("INFO persistence").contains(" events:4 ")) {
+            assertThat(System.nanoTime() - deadline).isNegative();
+        }
     }
 
     @Test
