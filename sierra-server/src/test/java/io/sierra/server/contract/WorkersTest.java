@@ -97,6 +97,13 @@ final class WorkersTest {
     }
 
     @Test
+    void lag_doesNotDependOnEntriesRead() throws IOException {
+        assertThat(call("XGROUP SETID @ g 0 ENTRIESREAD 7")).isEqualTo("OK");
+
+        assertThat(call("XINFO GROUPS @")).endsWith("entries-read :4 lag :4]]");
+    }
+
+    @Test
     void resp3_hasMaps() throws IOException {
         call("HELLO 3");
 

@@ -93,16 +93,14 @@ public final class GroupInfo {
     private static void position(StoredGroups groups, StreamGroup group, RespWriter out)
             throws IOException {
         Position position = group.position();
-        long lag = groups.lagOf(group);
         text("last-delivered-id", position.last().id(), out);
         out.bulk("entries-read");
         if (position.entriesRead() == Position.UNKNOWN) {
             out.nullValue();
         } else {
             out.integer(position.entriesRead());
-            lag = Math.clamp(groups.stream().end() - position.entriesRead(), 0, lag);
         }
-        number("lag", lag, out);
+        number("lag", groups.lagOf(group), out);
     }
 
     private static void pending(
