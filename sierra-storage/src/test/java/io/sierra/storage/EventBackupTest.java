@@ -159,6 +159,12 @@ final class EventBackupTest {
     }
 
     @Test
+    void rules_areToldInTheManifest() throws IOException {
+        source.append(OwnStreams.KEY_OF_RULES, List.of(NewEvents.event("$retention", "{}")));
+        assertThat(backUp().manifest().store().features()).containsExactly(Features.EXPIRED);
+    }
+
+    @Test
     void orderToErase_isToldInTheManifest() throws IOException {
         NewEvent event = StoreOnDisk.event(0, "x");
         source.append(event.streamId().defaultPartitionKey(), List.of(event));

@@ -19,8 +19,19 @@ final class Survey {
 
     private Survey() {}
 
-    /** Earliest time among the first events of a rule's streams. */
-    static OptionalLong oldestMillis(Node node, Rules rules, Rule rule) throws IOException {
+    /**
+     * Earliest time among the first events of a rule's streams. Empty also if they cannot be read:
+     * the rules must be shown all the same.
+     */
+    static OptionalLong oldestMillis(Node node, Rules rules, Rule rule) {
+        try {
+            return readOldest(node, rules, rule);
+        } catch (IOException _) {
+            return OptionalLong.empty();
+        }
+    }
+
+    private static OptionalLong readOldest(Node node, Rules rules, Rule rule) throws IOException {
         long[] nanos = {Long.MAX_VALUE};
         StreamPages pages = new StreamPages(node, rule.name(), id -> node.failureOf(id) == null);
         int read = 0;

@@ -58,7 +58,9 @@ final class Worker {
             return hasMore;
         } catch (IOException | RetentionException | RuntimeException e) {
             if (failures++ == QUIET_FAILURES) {
-                LOG.warn("events do not expire for now: {}", e.getMessage());
+                LOG.warn(
+                        "events do not expire for now: {}",
+                        e instanceof RuntimeException ? e.toString() : e.getMessage());
             }
             LOG.debug("a step of {} has failed", thread.getName(), e);
             return false;

@@ -243,6 +243,9 @@ public final class EventBackup {
 
         private void noteFeaturesOf(Event event) {
             StreamId stream = event.event().streamId();
+            if (OwnStreams.isOfRules(stream, event.partitionKey())) {
+                needed.add(Features.EXPIRED);
+            }
             if (stream.isLong()) {
                 needed.add(Features.LONG_IDS);
             }

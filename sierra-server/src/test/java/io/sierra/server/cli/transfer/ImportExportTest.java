@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.cli.CommandRun;
 import java.io.IOException;
 import java.io.InputStream;
@@ -137,6 +138,19 @@ final class ImportExportTest {
         assertThat(exported()).hasSize(1);
         assertThat(export("-o", "" + directory.resolve("x")).err()).contains("1 events", "--users");
         assertThat(exported("--users")).hasSize(2);
+    }
+
+    @Test
+    void linesOfRules_areLeftOut_butNotAClientsStreamOfThatName() throws Exception {
+        String start = "{\"stream\":\"$retention\",\"name\":\"RuleSet\"";
+        Path file =
+                write(
+                        start + "}",
+                        start + ",\"partition_key\":\"" + OwnStreams.KEY_OF_RULES + "\"}");
+
+        CommandRun run = importFile(file);
+        assertThat(run.out()).contains("1 new, 0 already there, 0 failed");
+        assertThat(run.err()).contains("1 lines of the stream $retention", "ERETAIN");
     }
 
     @Test
