@@ -55,6 +55,9 @@ final class Append {
     private final List<Check> checks = new ArrayList<>();
     private @Nullable Call<Answer> call;
 
+    /** Whether the stream of the first event has to have events. */
+    private boolean ifExists;
+
     /**
      * An event to store.
      *
@@ -150,11 +153,10 @@ final class Append {
         checks.add(new Check(stream, expected));
     }
 
-    /** The same events, which depend on no other stream. */
-    Append withoutChecks() {
-        Append copy = new Append(key, isKeyNamed, command);
-        copy.writes.addAll(writes);
-        return copy;
+    /** Sets whether the only stream of an append without other conditions has to have events. */
+    void setIfExists(boolean isNeeded) {
+        assert checks.isEmpty();
+        ifExists = isNeeded;
     }
 
     /**
@@ -193,23 +195,32 @@ final class Append {
 
     Call<Answer> toCall() {
         List<byte[]> commands = commands();
+        List<Check> all = checks;
+        if (ifExists && commands.size() > 1) {
+            all = new ArrayList<>(checks);
+            all.add(new Check(writes.get(0).stream(), ExpectedVersion.exists()));
+        }
         Call<Answer> made =
-                checks.isEmpty() && commands.size() == 1
+                all.isEmpty() && commands.size() == 1
                         ? new Call<>(commands.get(0), key.hash(), this::read)
-                        : inTransaction(commands);
+                        : inTransaction(all, commands);
         call = made;
         return made;
     }
 
     /** One command if possible. Streams that look like options there get commands of their own. */
     private List<byte[]> commands() {
-        if (writes.size() == 1 || writes.stream().skip(1).anyMatch(Append::isLikeOption)) {
+        if ((writes.size() == 1 && !ifExists)
+                || writes.stream().skip(1).anyMatch(Append::isLikeOption)) {
             return writes.stream().map(this::commandOf).toList();
         }
         List<Object> words = new ArrayList<>(List.of("EMAPPEND", key));
         for (Write write : writes) {
             words.addAll(List.of(write.stream(), write.name()));
             addOptions(words, write);
+        }
+        if (ifExists) {
+            words.add("IF_EXISTS"); // an older server refuses it as a stream without an event name
         }
         return List.of(RespConnection.encode(words));
     }
@@ -242,8 +253,8 @@ final class Append {
         addOption(words, "METADATA", write.metadata());
     }
 
-    private List<byte[]> conditions() {
-        return checks.stream()
+    private List<byte[]> encoded(List<Check> conditions) {
+        return conditions.stream()
                 .map(check ->
                         RespConnection.encode(
                                 List.of(
@@ -257,22 +268,22 @@ final class Append {
 
     /** The conditions and the commands, for a transaction that has more. */
     List<byte[]> queued() {
-        List<byte[]> queued = new ArrayList<>(conditions());
+        List<byte[]> queued = new ArrayList<>(encoded(checks));
         queued.addAll(commands());
         return queued;
     }
 
     /** Puts the conditions and the commands between MULTI and EXEC. */
-    private Call<Answer> inTransaction(List<byte[]> appends) {
+    private Call<Answer> inTransaction(List<Check> conditions, List<byte[]> appends) {
         ByteArrayOutputStream commands = new ByteArrayOutputStream();
         commands.writeBytes(RespConnection.encode(List.of("MULTI")));
-        conditions().forEach(commands::writeBytes);
+        encoded(conditions).forEach(commands::writeBytes);
         appends.forEach(commands::writeBytes);
         commands.writeBytes(RespConnection.encode(List.of("EXEC")));
         return new Call<>(
                 commands.toByteArray(),
                 key.hash(),
-                checks.size() + appends.size() + 1,
+                conditions.size() + appends.size() + 1,
                 in -> readAll(in, appends.size()));
     }
 

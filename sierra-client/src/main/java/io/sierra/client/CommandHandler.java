@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,9 @@ public final class CommandHandler<C, S, E> {
     private static final int DEFAULT_ATTEMPTS = 5;
     private static final int KEPT_STATES = 1000;
 
+    /** Time after which an older server may have been upgraded. */
+    private static final long OLDER_SERVER_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final TypedEvents<E> events;
     private final Calls calls;
     private final Decider<C, S, E> decider;
@@ -26,8 +30,8 @@ public final class CommandHandler<C, S, E> {
     private final @Nullable Snapshots<S> snapshots;
     private final Map<String, Known<S>> states;
 
-    /** Whether the server refuses this user's transactions, or is too old for their conditions. */
-    @Published private volatile boolean cannotCheck;
+    /** Time until which appends go without {@code IF_EXISTS}, since a server has refused it. */
+    @Published private volatile long plainUntilNanos = System.nanoTime();
 
     /**
      * The result of a command.
@@ -207,14 +211,14 @@ public final class CommandHandler<C, S, E> {
                 known.version() < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(known.version());
         Transaction<E> transaction =
                 events.transaction(id).append(stream, expected, decided, metadata);
-        if (known.isEmpty() || cannotCheck) {
+        if (known.isEmpty() || System.nanoTime() - plainUntilNanos < 0) {
             return transaction.commit();
         }
         try {
-            return transaction.check(stream, ExpectedVersion.exists()).commit();
+            return transaction.ifExists(true).commit();
         } catch (RefusedException e) {
-            Appended appended = transaction.withoutChecks().commit();
-            cannotCheck = true;
+            Appended appended = transaction.ifExists(false).commit();
+            plainUntilNanos = System.nanoTime() + OLDER_SERVER_NANOS;
             return appended;
         }
     }

@@ -100,9 +100,9 @@ public final class Transaction<E> {
         return this;
     }
 
-    /** Drops the conditions; the events keep their ids. */
-    Transaction<E> withoutChecks() {
-        append = complete().withoutChecks();
+    /** See {@link Append#setIfExists}; the events keep their ids. */
+    Transaction<E> ifExists(boolean isNeeded) {
+        complete().setIfExists(isNeeded);
         return this;
     }
 

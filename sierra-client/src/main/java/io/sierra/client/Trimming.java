@@ -59,14 +59,17 @@ final class Trimming {
      * @param batch fewest events for one order, since each one has segments written again
      */
     void keepNewest(long version, int batch) {
-        if (version < batch || version % batch != 0) {
+        // The one before it stays: a node that lags reads that, and a slow writer may have stored
+        // an older state last.
+        long end = version - 1;
+        if (end < batch || end % batch != 0) {
             return;
         }
         var unused =
                 Life.of(calls, stream, key)
                         .thenComposeAsync(life ->
-                                life.canExpire() && version - life.firstLeft() >= batch
-                                        ? start(newId(), "BEFORE", version)
+                                life.canExpire() && end - life.firstLeft() >= batch
+                                        ? start(newId(), "BEFORE", end)
                                         : CompletableFuture.completedFuture(null))
                         .whenComplete((trimmed, failure) -> {
                             if (failure != null) {

@@ -18,7 +18,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** An {@code EAPPEND} or {@code EMAPPEND}. */
-record MemoryAppend(PartitionKey key, List<NewEvent> events, boolean isSingle) {
+record MemoryAppend(
+        PartitionKey key, List<NewEvent> events, boolean isSingle, List<MemoryStore.Check> checks) {
     private static final Set<String> OPTIONS =
             Set.of(
                     "EVENT_ID",
@@ -33,7 +34,8 @@ record MemoryAppend(PartitionKey key, List<NewEvent> events, boolean isSingle) {
             Draft event = new Draft(words, /* isSingle= */ true);
             words.requireEnd();
             PartitionKey key = MemoryStore.keyOf(event.stream, event.key);
-            return new MemoryAppend(key, List.of(event.toEvent(key)), /* isSingle= */ true);
+            return new MemoryAppend(
+                    key, List.of(event.toEvent(key)), /* isSingle= */ true, List.of());
         }
         PartitionKey key = words.key();
         List<NewEvent> events = new ArrayList<>();
@@ -46,8 +48,11 @@ record MemoryAppend(PartitionKey key, List<NewEvent> events, boolean isSingle) {
                         "INVALIDARG event id " + event.id() + " occurs twice in one transaction");
             }
             events.add(event);
-        } while (words.hasNext());
-        return new MemoryAppend(key, events, /* isSingle= */ false);
+        } while (words.hasNext() && !words.isLast("IF_EXISTS"));
+        MemoryStore.Check exists =
+                new MemoryStore.Check(events.get(0).stream(), ExpectedVersion.exists());
+        return new MemoryAppend(
+                key, events, /* isSingle= */ false, words.hasNext() ? List.of(exists) : List.of());
     }
 
     static ExpectedVersion expectedIn(Words words) throws Refusal {

@@ -94,7 +94,7 @@ final class MemoryConnection {
             case "PING" -> out.simple("PONG");
             case "EAPPEND", "EMAPPEND" -> {
                 MemoryAppend append = MemoryAppend.of(command, words);
-                append.answer(store.append(append.key(), List.of(), append.events()), out);
+                append.answer(store.append(append.key(), append.checks(), append.events()), out);
             }
             case "EERASE" -> erase(words, out);
             case "ETRIM" -> trim(words, out);
@@ -128,7 +128,15 @@ final class MemoryConnection {
                 String stream = words.next("stream id");
                 transaction.checks.add(new Check(stream, MemoryAppend.expectedIn(words)));
             }
-            case "EAPPEND", "EMAPPEND" -> transaction.appends.add(MemoryAppend.of(command, words));
+            case "EAPPEND", "EMAPPEND" -> {
+                MemoryAppend append = MemoryAppend.of(command, words);
+                if (!append.checks().isEmpty()) {
+                    throw new Refusal(
+                            "INVALIDARG IF_EXISTS is not for transactions: use ECHECK <stream_id>"
+                                    + " exists");
+                }
+                transaction.appends.add(append);
+            }
             default -> throw new Refusal("ERR " + command + " is not for transactions here");
         }
     }

@@ -91,6 +91,11 @@ final class Words {
                         .equals(option);
     }
 
+    /** Whether this option is all that is left. */
+    boolean isLast(String option) {
+        return next == words.size() - 1 && isNext(option);
+    }
+
     /** Consumes the next word if it is this option; returns whether it was. */
     boolean skipIf(String option) {
         boolean isOption = isNext(option);

@@ -13,10 +13,11 @@ final class UnknownCommand {
     private static final int MAX_LENGTH_BYTES = 128;
 
     private static final String NO_VALUES = "there are only streams; EAPPEND appends an event";
-    private static final String NO_DELETION = "events stay for ever";
+
     private static final String BY_TRIM = "ETRIM <stream_id> ALL deletes a stream for good";
     private static final String NO_FLUSH =
-            NO_DELETION + "; a test takes new stream ids, or a server of its own";
+            "ETRIM deletes one stream at a time; a test takes new stream ids, or a server of its"
+                    + " own";
     private static final String ENTRIES_STAY =
             "ERR entries stay: XACK is enough for a worker, EERASE erases contents for good";
     private static final String NO_SCRIPTS = "ERR there are no scripts";
@@ -38,7 +39,6 @@ final class UnknownCommand {
     /** Hints in place of Redis's commands that write or follow data. */
     private static final Map<String, String> INSTEAD =
             Map.ofEntries(
-                    Map.entry("XTRIM", NO_DELETION),
                     Map.entry("DEL", BY_TRIM),
                     Map.entry("UNLINK", BY_TRIM),
                     Map.entry("FLUSHDB", NO_FLUSH),

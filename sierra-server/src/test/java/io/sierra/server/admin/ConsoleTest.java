@@ -427,7 +427,7 @@ final class ConsoleTest {
             browser.click(".login button");
             browser.await(".event pre", "Ann");
             browser.await(".timeline .said", "1 event");
-            assertThat(browser.textOf(".erase:not([hidden])")).isEmpty();
+            assertThat(browser.textOf(":is(.erase, .trim):not([hidden])")).isEmpty();
         }
     }
 

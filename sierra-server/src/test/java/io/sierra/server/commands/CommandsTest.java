@@ -31,7 +31,8 @@ class CommandsTest {
                     "xclaim",
                     "xautoclaim",
                     "eerase",
-                    "etrim");
+                    "etrim",
+                    "xtrim");
 
     private static final String UNKNOWN = "-ERR unknown command";
 

@@ -53,7 +53,7 @@ class AddEntriesTest extends ServedTest<RealServer> {
             xdel s 1-0 | ERR entries stay: XACK is enough for a worker, EERASE erases contents for good
             XDELEX s IDS 1 1-0 | ERR entries stay: XACK is enough for a worker, EERASE erases contents for good
             XACKDEL s g IDS 1 1-0 | ERR entries stay: XACK is enough for a worker, EERASE erases contents for good
-            FLUSHDB | ERR unknown command 'FLUSHDB': events stay for ever; a test takes new stream ids, or a server of its own
+            FLUSHDB | ERR unknown command 'FLUSHDB': ETRIM deletes one stream at a time; a test takes new stream ids, or a server of its own
             """;
 
     @Override

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** ETRIM and ESLIFE. */
+/** ETRIM, XTRIM and ESLIFE. */
 class TrimTest extends ServedTest<RealServer> {
     private static final String ID = "0190a000-0000-7000-8000-000000000001";
     private static final String KEY = StreamId.of("客户-1").defaultPartitionKey().toString();
@@ -104,6 +104,22 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
+    void ifExists_refusesTheLastVersionOfADeletedStream() throws IOException {
+        String append = "EMAPPEND " + KEY + " 客户-1 Named EXPECTED_VERSION ";
+        assertThat(line(append + "4 IF_EXISTS")).contains("stream_version :5 ");
+        call("ETRIM 客户-1 ALL");
+
+        assertThat(line(append + "5 if_exists"))
+                .startsWith("-WRONGVER current stream version is empty but expected exists");
+        assertThat(line(append + "5 IF_EXISTS Named"))
+                .as("a stream")
+                .contains("stream_id IF_EXISTS ");
+        call("MULTI");
+        assertThat(line(append + "6 IF_EXISTS"))
+                .startsWith("-INVALIDARG IF_EXISTS is not for transactions");
+    }
+
+    @Test
     void all_ofAStreamWithoutEvents_endsItsLife() throws IOException {
         call("ETRIM 客户-1 KEEP 0");
         assertThat(line("ESLIFE 客户-1")).startsWith("*8 begins :0 first_version $-1 ");
@@ -153,11 +169,64 @@ class TrimTest extends ServedTest<RealServer> {
                     ETRIM 客户-1 KEEP -1 | -INVALIDARG unexpected string: expected number after KEEP
                     ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID or end of input
                     DEL 客户-1 | -ERR unknown command 'DEL': ETRIM <stream_id> ALL deletes a stream for good
+                    XTRIM nobody MAXLEN 0 | :0
+                    XTRIM 客户-1 MAXLEN | -ERR wrong number of arguments for 'xtrim' command
+                    XTRIM 客户-1 KEEP 1 | -ERR syntax error
+                    XTRIM 客户-1 MAXLEN -1 | -ERR The MAXLEN argument must be >= 0.
+                    XTRIM 客户-1 MAXLEN größe | -ERR value is not an integer or out of range
+                    XTRIM 客户-1 MINID größe | -ERR Invalid stream ID specified as stream command argument
+                    XTRIM 客户-1 MAXLEN 1 LIMIT 1 | -ERR syntax error, LIMIT cannot be used without the special ~ option
+                    XTRIM $users MAXLEN 0 | -INVALIDARG stream $users is the server's own
                     ESLIFE nobody | *8 begins :0 first_version $-1 last_version $-1 can_expire :0
                     """)
     void edges_leaveTheStoreAsItIs(String command, String reply) throws IOException {
         assertThat(line(command)).isEqualTo(reply);
         assertThat(server.node().features()).doesNotContain(Features.EXPIRED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "MAXLEN 2, 3",
+        "MAXLEN = 0, 5",
+        "maxlen 5, 0",
+        "MAXLEN 9223372036854775807, 0",
+        "MINID 1002-2, 2",
+        "MINID = 1002, 2",
+        "MINID 1002-3, 3",
+        "MINID 0, 0",
+        "MINID 2000, 5",
+        "MAXLEN ~ 2, 0",
+        "MAXLEN ~ 0, 5",
+        "MAXLEN ~ 0 LIMIT 2, 2",
+        "MINID ~ 2000 LIMIT 0, 5"
+    })
+    void xtrim_tellsHowManyWent(String options, int went) throws IOException {
+        assertThat(call("XTRIM 客户-1 " + options).number()).isEqualTo(went);
+        assertThat(versions("客户-1")).hasSize(5 - went);
+    }
+
+    @Test
+    void xtrim_approximately_waitsForAHundred() throws IOException {
+        call("EMAPPEND " + KEY + " 客户-1 Named".repeat(100));
+
+        assertThat(call("XTRIM 客户-1 MAXLEN ~ 6").number()).isZero();
+        assertThat(call("XTRIM 客户-1 MAXLEN ~ 5").number()).isEqualTo(100);
+        assertThat(call("XTRIM 客户-1 MINID 1001").number()).isZero();
+        assertThat(call("XTRIM 客户-1 MAXLEN 4").number()).isOne();
+    }
+
+    @Test
+    void xtrim_leavesWhatAGroupHasNotAcknowledged() throws IOException {
+        call("XGROUP CREATE 客户-1 größe 0");
+        assertThat(call("XTRIM 客户-1 MAXLEN 0").number()).as("not delivered").isZero();
+        call("XREADGROUP GROUP größe worker COUNT 4 STREAMS 客户-1 >");
+        assertThat(call("XACK 客户-1 größe 1000-0 1001-1 1003-3").number()).isEqualTo(3);
+
+        assertThat(call("XTRIM 客户-1 MAXLEN 0").number()).isEqualTo(2);
+        assertThat(call("XTRIM 客户-1 MINID 2000").number()).isZero();
+
+        assertThat(call("ETRIM 客户-1 KEEP 1").get("events").number()).isEqualTo(2);
+        assertThat(line("XREADGROUP GROUP größe worker STREAMS 客户-1 >")).contains("1004-4");
     }
 
     @Test
@@ -176,6 +245,7 @@ class TrimTest extends ServedTest<RealServer> {
         try (RespClient writer = server.connect()) {
             writer.call("AUTH", "writer", "any");
             assertThat(writer.callWithText("ETRIM", "客户-1", "KEEP", "4")).startsWith("-NOPERM");
+            assertThat(writer.callWithText("XTRIM", "客户-1", "MAXLEN", "4")).startsWith("-NOPERM");
             call("ACL SETUSER writer +@erase");
             assertThat(writer.call("ETRIM", "hidden", "KEEP", "0")).startsWith("-NOPERM");
             assertThat(writer.call("ESLIFE", "hidden")).isEqualTo(writer.call("ESLIFE", "nobody"));

@@ -1,0 +1,117 @@
+package io.sierra.client.test;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.server.testing.RealServer;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import javax.tools.ToolProvider;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The client of an earlier release at trimmed streams: why writers are upgraded first. */
+class OlderClientTest {
+    private static final String RELEASE = "f8244ad8";
+
+    private @TempDir Path folder;
+
+    @Test
+    void olderClient_readsAndFollows_butDecidesOnWrongStates() throws Exception {
+        try (URLClassLoader older = compile();
+                RealServer server = new RealServer()) {
+            @SuppressWarnings("unchecked") // see its source
+            Function<String, Map<String, String>> program =
+                    (Function<String, Map<String, String>>)
+                            older.loadClass("OlderProgram").getConstructor().newInstance();
+
+            Map<String, String> seen = program.apply("127.0.0.1:" + server.address().getPort());
+
+            assertThat(seen).containsEntry("read", "[3, 4]").containsEntry("follow", "3");
+            assertThat(seen).as("6 is right").containsEntry("trimmed", "Count[events=3]");
+            assertThat(seen).as("1 is right").containsEntry("remembered", "Count[events=6]");
+            assertThat(seen)
+                    .as("the second expects version 0")
+                    .containsEntry("two events", "ConflictException");
+            assertThat(seen)
+                    .as("stored, with a version that it does not expect")
+                    .containsEntry("deleted", "OutcomeUnknownException")
+                    .containsEntry("used again", "Count[events=1]");
+        }
+    }
+
+    /** Compiles the program with the sources of that release, and loads nothing of this one. */
+    private URLClassLoader compile() throws Exception {
+        String sources =
+                sourcesOf("sierra-client") + File.pathSeparator + sourcesOf("sierra-protocol");
+        List<URL> places = new ArrayList<>();
+        List<String> libraries = new ArrayList<>();
+        for (Class<?> type :
+                List.of(
+                        ObjectMapper.class,
+                        JsonFactory.class,
+                        JsonProperty.class,
+                        Nullable.class)) {
+            URL library = type.getProtectionDomain().getCodeSource().getLocation();
+            places.add(library);
+            libraries.add(Path.of(library.toURI()).toString());
+        }
+        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        String[] arguments = {
+            "-proc:none",
+            "-parameters",
+            "-d",
+            folder.toString(),
+            "-sourcepath",
+            sources,
+            "-cp",
+            String.join(File.pathSeparator, libraries),
+            "src/test/resources/OlderProgram.java"
+        };
+        int status = ToolProvider.getSystemJavaCompiler().run(null, said, said, arguments);
+        assertThat(status).as(said.toString(UTF_8)).isZero();
+        places.add(folder.toUri().toURL());
+        return new URLClassLoader(places.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    }
+
+    private Path sourcesOf(String module) throws InterruptedException {
+        Path archive = folder.resolve(module + ".zip");
+        boolean isThere;
+        try {
+            Process git =
+                    new ProcessBuilder(
+                                    "git",
+                                    "archive",
+                                    "-o",
+                                    archive.toString(),
+                                    RELEASE + ":" + module + "/src/main/java")
+                            .directory(new File(".."))
+                            .redirectError(ProcessBuilder.Redirect.DISCARD)
+                            .start();
+            isThere = git.waitFor() == 0;
+        } catch (IOException _) {
+            isThere = false;
+        }
+        if (!isThere) {
+            System.err.println(
+                    "SKIPPED: the client of "
+                            + RELEASE
+                            + " is not tested: git or its history is not here");
+        }
+        Assumptions.assumeTrue(isThere, "no sources of " + RELEASE);
+        return archive;
+    }
+}

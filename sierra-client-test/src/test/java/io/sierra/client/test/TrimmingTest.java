@@ -1,0 +1,364 @@
+package io.sierra.client.test;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.sierra.client.Appended;
+import io.sierra.client.CommandHandler;
+import io.sierra.client.CommandHandler.Outcome;
+import io.sierra.client.CommandId;
+import io.sierra.client.ConflictException;
+import io.sierra.client.EventTypes;
+import io.sierra.client.ExpiredEventsException;
+import io.sierra.client.Metadata;
+import io.sierra.client.Processor;
+import io.sierra.client.Processor.EventHandler;
+import io.sierra.client.RawEvent;
+import io.sierra.client.Recorded;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
+import io.sierra.client.Trimmed;
+import io.sierra.client.TypedEvents;
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RealServer;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Trimmed streams. The store in memory has to answer like the server. */
+@ParameterizedClass(name = "server: {0}")
+@ValueSource(booleans = {false, true})
+class TrimmingTest {
+    private static final Orders.Event PLACED = new Orders.Placed("客户-9", BigDecimal.TEN, "EUR");
+    private static final Orders.Command ADD = new Orders.Add(BigDecimal.ONE);
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    /** With a tag, so that all find the stream of its snapshots. */
+    private static final String STREAM = "{größe}";
+
+    private static final String SNAPSHOTS = STREAM + "~";
+
+    private final @Nullable RealServer server;
+    private final SierraClient client;
+    private final TypedEvents<Orders.Event> orders;
+    private final TypedEvents<RawEvent> raw;
+
+    TrimmingTest(boolean isReal) throws IOException {
+        server = isReal ? new RealServer() : null;
+        client = TestStore.open(server == null ? null : "127.0.0.1:" + server.address().getPort());
+        orders = client.store(Orders.TYPES);
+        raw = client.store(EventTypes.raw());
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        client.close();
+        if (server != null) {
+            server.close();
+        }
+    }
+
+    private Appended append(int events) {
+        return orders.append(STREAM, ExpectedVersion.any(), Collections.nCopies(events, PLACED));
+    }
+
+    private Trimmed delete() {
+        return client.trimAll(STREAM, new CommandId(UUID.randomUUID()));
+    }
+
+    private CommandHandler<Orders.Command, Orders.State, Orders.Event> handler() {
+        return orders.handler(Orders.RULES).attempts(2);
+    }
+
+    private CommandHandler<Orders.Command, Orders.State, Orders.Event> withSnapshots(int every) {
+        return handler().snapshots(every, Orders.State.class, 1);
+    }
+
+    private static Orders.State state(long open, int events) {
+        return new Orders.State(BigDecimal.valueOf(open), events);
+    }
+
+    private List<Long> versions(String stream) {
+        return raw.read(stream).stream().map(Recorded::version).toList();
+    }
+
+    private void awaitVersions(String stream, Long... versions) throws InterruptedException {
+        RealCluster.await(
+                stream + " has " + List.of(versions),
+                () -> versions(stream).equals(List.of(versions)));
+    }
+
+    @Test
+    void trims_tellWhatWent_andReadsPassOver() {
+        Appended first = append(2);
+        append(4);
+
+        assertThat(client.trim(STREAM, 4)).isEqualTo(new Trimmed(STREAM, 2, 0, 1));
+        assertThat(client.trimBefore(STREAM, 3)).isEqualTo(new Trimmed(STREAM, 1, 2, 2));
+        assertThat(client.trim(STREAM, 3)).isEqualTo(new Trimmed(STREAM, 0, -1, -1));
+
+        assertThat(orders.read(STREAM).notBefore(first))
+                .extracting(Recorded::version)
+                .containsExactly(3L, 4L, 5L);
+        assertThat(orders.read(STREAM).backwards()).hasSize(3);
+        assertThat(orders.readTag("größe")).hasSize(3);
+        assertThatThrownBy(() -> client.trim(STREAM, -1)).hasMessage("keep is 0 or more, not -1");
+    }
+
+    @Test
+    void deletedStream_isEmpty_andItsVersionsGoOn() {
+        append(2);
+        CommandId request = CommandId.of("request");
+        assertThat(client.trimAll(STREAM, request)).isEqualTo(new Trimmed(STREAM, 2, 0, 1));
+        List<Orders.Event> three = List.of(PLACED, PLACED, PLACED);
+
+        assertThat(orders.append(STREAM, ExpectedVersion.empty(), three).lastVersion())
+                .isEqualTo(4);
+
+        assertThat(client.trimAll(STREAM, request))
+                .as("once")
+                .isEqualTo(new Trimmed(STREAM, 2, 0, 1));
+        assertThatThrownBy(() -> orders.append(STREAM, ExpectedVersion.empty(), three))
+                .isInstanceOf(ConflictException.class);
+        delete();
+        assertThat(orders.appendAsync(STREAM, ExpectedVersion.empty(), three).join().lastVersion())
+                .isEqualTo(7);
+    }
+
+    @Test
+    void handlers_beginANewLifeEmpty_whateverTheyRemember() {
+        append(3);
+        var adding = handler().attempts(1);
+        var placing = handler();
+        var reading = handler();
+        var late = handler();
+        for (var handler : List.of(adding, placing, reading, late)) {
+            assertThat(handler.state(STREAM)).isEqualTo(state(30, 3));
+        }
+        delete();
+
+        assertThat(reading.state(STREAM)).isEqualTo(state(0, 0));
+        assertThat(handler().state(STREAM)).isEqualTo(state(0, 0));
+        assertThat(adding.handle(STREAM, ADD))
+                .extracting(Outcome::state, Outcome::version)
+                .containsExactly(state(1, 1), 3L);
+        assertThat(late.handle(STREAM, ADD).state()).isEqualTo(state(2, 2));
+        assertThat(handler().state(STREAM)).isEqualTo(state(2, 2));
+        delete();
+        assertThat(late.handle(STREAM, new Orders.Place("c", BigDecimal.TEN)).events()).hasSize(1);
+        assertThat(placing.state(STREAM)).isEqualTo(state(10, 1));
+        assertThat(reading.handle(STREAM, ADD).state()).isEqualTo(state(11, 2));
+    }
+
+    @Test
+    void handler_withoutEventsOfThisLife_failsClearly() {
+        append(2);
+        delete();
+        append(3);
+        var remembering = handler();
+        assertThat(remembering.state(STREAM)).isEqualTo(state(30, 3));
+
+        for (int keep : new int[] {1, 0}) {
+            client.trim(STREAM, keep);
+            assertThatThrownBy(() -> handler().handle(STREAM, ADD))
+                    .isInstanceOf(ExpiredEventsException.class)
+                    .hasMessage(
+                            "events 2 to %d of stream {größe} have expired, and no snapshot covers"
+                                    + " them",
+                            4 - keep);
+        }
+
+        assertThat(remembering.handle(STREAM, ADD).state()).isEqualTo(state(31, 4));
+    }
+
+    @Test
+    void snapshot_standsForExpiredEvents_butNotForAnotherLife() throws InterruptedException {
+        append(4);
+        withSnapshots(4).state(STREAM);
+        awaitVersions(SNAPSHOTS, 0L);
+        Recorded<RawEvent> snapshot = raw.read(SNAPSHOTS).iterator().next();
+        raw.append(SNAPSHOTS, ExpectedVersion.any(), new RawEvent("OfAnotherProgram", new byte[0]));
+
+        client.trim(STREAM, 0);
+        assertThat(withSnapshots(100).handle(STREAM, ADD).state()).isEqualTo(state(41, 5));
+        assertThat(withSnapshots(100).state(STREAM)).isEqualTo(state(41, 5));
+
+        delete();
+        assertThat(withSnapshots(4).state(STREAM)).isEqualTo(state(0, 0));
+        assertThat(versions(SNAPSHOTS)).isEmpty();
+        // A slow writer stores one more of the former life.
+        raw.append(
+                SNAPSHOTS,
+                ExpectedVersion.any(),
+                List.of(snapshot.event()),
+                null,
+                snapshot.metadata());
+        assertThat(withSnapshots(100).handle(STREAM, ADD).state()).isEqualTo(state(1, 1));
+        assertThat(withSnapshots(100).state(STREAM)).isEqualTo(state(1, 1));
+    }
+
+    @Test
+    void repeatedCommand_whoseEventsHaveExpired_storesNothing() {
+        CommandId id = CommandId.of("add");
+        var handler = handler();
+        handler.handle(STREAM, ADD, id, Metadata.NONE);
+        handler.handle(STREAM, ADD);
+        client.trim(STREAM, 1);
+
+        assertThat(handler.handle(STREAM, ADD, id, Metadata.NONE))
+                .isEqualTo(new Outcome<>(state(2, 2), List.of(), 1, true));
+    }
+
+    @Test
+    void boundary_goesByThePresentLives() {
+        String order = STREAM + ":order";
+        append(2);
+        orders.append(order, ExpectedVersion.empty(), List.of(PLACED, PLACED));
+        delete();
+        Supplier<Orders.State> add =
+                () ->
+                        orders.within("größe")
+                                .decide(Orders.RULES, List.of(order, STREAM), ADD, STREAM)
+                                .state();
+
+        assertThat(add.get()).isEqualTo(state(21, 3));
+        assertThat(add.get()).isEqualTo(state(22, 4));
+        client.trim(order, 1);
+        assertThatThrownBy(add::get).isInstanceOf(ExpiredEventsException.class);
+    }
+
+    @Test
+    void snapshots_keepTheirNewest_onceTheStoreLetsEventsExpire() throws Exception {
+        var handler = withSnapshots(1);
+        for (int i = 0; i < 12; i++) {
+            handler.handle(STREAM, ADD);
+        }
+        awaitVersions(SNAPSHOTS, LongStream.range(0, 12).boxed().toArray(Long[]::new));
+        assertThat(client.command("ESLIFE", STREAM).join().asDictionary().get("can_expire"))
+                .isEqualTo(new RespValue.Bool(false));
+
+        client.trimBefore(STREAM, 1);
+        for (int i = 12; i < 18; i++) {
+            handler.handle(STREAM, ADD);
+        }
+
+        awaitVersions(SNAPSHOTS, 16L, 17L);
+        assertThat(withSnapshots(100).state(STREAM)).isEqualTo(state(18, 18));
+    }
+
+    @Test
+    void processor_passesOver_dropsWhatWasParked_andKeepsItsNewestPositions()
+            throws InterruptedException {
+        String positions = "$processor-mails-1";
+        append(3);
+        client.trim(STREAM, 1);
+        Processor<Orders.Event> mails = orders.processor("mails", 1).retry(0, Duration.ZERO);
+        Queue<Long> sent = new ConcurrentLinkedQueue<>();
+        EventHandler<Orders.Event> send =
+                stored -> {
+                    if (stored.version() == 3) {
+                        throw new IllegalStateException("no such user");
+                    }
+                    sent.add(stored.version());
+                };
+        Appended last = append(2);
+        Subscription running = mails.forEach(send);
+        assertThat(running.awaitPast(last, PATIENCE)).isTrue();
+        running.close();
+        running.join();
+        Recorded<RawEvent> state = raw.read(positions).backwards().iterator().next();
+        raw.append(
+                positions,
+                ExpectedVersion.any(),
+                Collections.nCopies(32 - (int) state.version(), state.event()));
+
+        client.trim(STREAM, 1);
+        mails.parked().retry(STREAM);
+
+        awaitVersions(positions, 32L, 33L);
+        try (var _ = mails.forEach(send)) {
+            RealCluster.await("nothing is parked", () -> mails.parked().list().isEmpty());
+        }
+        assertThat(sent).containsExactly(2L, 4L);
+    }
+
+    @Test
+    void follow_passesOver_andTellsOfOrdersByTheirOwnName() throws InterruptedException {
+        append(3);
+        delete();
+        BlockingQueue<Recorded<RawEvent>> events = new LinkedBlockingQueue<>();
+        BlockingQueue<Recorded<RawEvent>> given = new LinkedBlockingQueue<>();
+
+        try (var _ = raw.follow().stream(STREAM, 1).start(events::add);
+                var _ = raw.follow().streamsWithPrefix("$erased").start(given::add)) {
+            append(1);
+
+            assertThat(events.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                    .returns(3L, Recorded::version);
+            RawEvent order =
+                    Objects.requireNonNull(given.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                            .event();
+            assertThat(order.name()).isEqualTo("StreamTrimmed");
+            assertThat(new String(order.payload(), UTF_8))
+                    .startsWith("{\"stream\":\"{größe}\"")
+                    .endsWith(
+                            "\"first_version\":0,\"last_version\":2,\"first_sequence\":0,\"last_sequence\":2,\"all\":true,\"user\":\"default\"}");
+        }
+    }
+
+    @Test
+    void userWithFewRights_handlesCommandsAsEver() throws InterruptedException {
+        assumeTrue(server != null, "the store in memory has no users");
+        append(2);
+        delete();
+        client.command(
+                        "ACL",
+                        "SETUSER",
+                        "ann",
+                        "on",
+                        ">pw",
+                        "~*",
+                        "+@connection",
+                        "+eappend",
+                        "+@read")
+                .join();
+        String node = "127.0.0.1:" + Objects.requireNonNull(server).address().getPort();
+        try (SierraClient ann = SierraClient.builder().nodes(node).login("ann", "pw").connect()) {
+            var handler =
+                    ann.store(Orders.TYPES)
+                            .handler(Orders.RULES)
+                            .snapshots(1, Orders.State.class, 1);
+            for (int i = 1; i <= 10; i++) {
+                assertThat(handler.handle(STREAM, ADD))
+                        .isEqualTo(
+                                new Outcome<>(
+                                        state(i, i),
+                                        List.of(new Orders.Placed("more", BigDecimal.ONE, "EUR")),
+                                        i + 1,
+                                        false));
+            }
+            awaitVersions(SNAPSHOTS, LongStream.range(0, 10).boxed().toArray(Long[]::new));
+        }
+        assertThat(versions(STREAM)).hasSize(10);
+    }
+}

@@ -1,0 +1,151 @@
+package io.sierra.server.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.access.AccessOptions;
+import io.sierra.server.testing.Browser;
+import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespClient;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Trimming and rules in the console. */
+final class ExpiryConsoleTest {
+    private static final String STREAM = "<b>größe";
+
+    private static Browser browser;
+
+    private ConsoleServer server;
+    private RespClient client;
+
+    @BeforeAll
+    static void openBrowser() throws Exception {
+        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        browser = new Browser();
+        browser.look(1400, 900, /* isDark= */ false);
+    }
+
+    @AfterAll
+    static void closeBrowser() throws IOException {
+        if (browser != null) {
+            browser.close();
+        }
+    }
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws IOException {
+        server = new ConsoleServer(directory, AccessOptions.OPEN);
+        client = server.client();
+        for (int i = 0; i < 5; i++) {
+            client.callWithText("EAPPEND", STREAM, "Named", "number " + i);
+        }
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        client.close();
+        server.close();
+    }
+
+    private static void choose(String selector, String value) {
+        browser.evaluate(
+                "(e => { e.value = '%s'; e.dispatchEvent(new Event('change')); })(document.querySelector('%s'))"
+                        .formatted(value, selector));
+    }
+
+    @Test
+    void stream_isTrimmedAsTheQuestionSays() throws IOException {
+        browser.open(server.page() + "#/streams/" + URLEncoder.encode(STREAM, UTF_8));
+        browser.await(".timeline .trim:not([hidden])", "Trim");
+
+        browser.click(".timeline .trim");
+        browser.await("dialog", "Nothing goes.");
+        browser.type("dialog [name=number]", "2");
+        assertThat(browser.textOf("dialog"))
+                .contains(
+                        "Trim 3 events for good?",
+                        "Of " + STREAM + ", versions 0 to 2 cannot be brought back. 2 stay.")
+                .contains("Upgrade all programs that write first");
+        assertThat(browser.textOf("dialog button.main:disabled")).isEqualTo("Trim 3 events");
+        client.callWithText("EAPPEND", STREAM, "Named", "number 5");
+        browser.type("dialog [name=stream]", STREAM);
+        java.nio.file.Files.write(Path.of("/tmp/trim-a.png"), browser.picture());
+        browser.click("dialog button.main");
+        browser.await(".timeline .said", "3 events");
+
+        browser.click(".timeline .erase");
+        browser.await("dialog", "Erase 3 events for good?");
+        browser.click("dialog button[type=button]");
+        browser.click(".timeline .trim");
+        browser.await("dialog", "Nothing goes.");
+        choose("dialog select", "all");
+        assertThat(browser.textOf("dialog"))
+                .contains("versions 3 to 5", "snapshots")
+                .doesNotContain("Upgrade");
+        browser.type("dialog [name=stream]", STREAM);
+        browser.click("dialog button.main");
+
+        browser.await(".timeline .said", "There is no event in this stream.");
+        assertThat(client.callWithText("ESLIFE", STREAM)).contains("begins\r\n:6\r\n");
+    }
+
+    @Test
+    void rules_areAddedAndRemoved_afterAQuestion() throws IOException {
+        String pattern = "<b>grö*";
+        browser.open(server.page() + "#/retention");
+        browser.await(".empty", "No rules");
+
+        browser.type(".rule [name=pattern]", "$users");
+        choose(".rule select", "forever");
+        browser.click(".rule button");
+        browser.await("dialog", "Add this rule?");
+        browser.type("dialog input", "$users");
+        browser.click("dialog button.main");
+        browser.await("dialog .problem", "must not begin with $");
+        browser.click("dialog button[type=button]");
+
+        browser.type(".rule [name=pattern]", pattern);
+        browser.click(".rule button");
+        browser.await("dialog", pattern + " is to keep all events.");
+        browser.type("dialog input", pattern);
+        browser.click("dialog button.main");
+        browser.await("tbody", pattern);
+
+        client.call(
+                "EMAPPEND %s plain A plain A plain A"
+                        .formatted(StreamId.of("plain").defaultPartitionKey())
+                        .split(" "));
+        browser.type(".rule [name=pattern]", "*");
+        choose(".rule select", "events");
+        browser.type(".rule [name=count]", "1");
+        browser.click(".rule button");
+        browser.await("dialog", "Add a rule for all streams?");
+        assertThat(browser.textOf("dialog .warning"))
+                .containsPattern("The server says: .*\\d+ event");
+        assertThat(Reply.parse(client.call("ERETAIN")).elements()).hasSize(1);
+        browser.type("dialog input", "*");
+        browser.click("dialog button.main");
+        browser.await(".page .said", "2 rules, 0 events gone");
+        java.nio.file.Files.write(Path.of("/tmp/trim-b.png"), browser.picture());
+
+        browser.evaluate(
+                "[...document.querySelectorAll('tbody tr')].find(row =>"
+                        + " row.innerText.startsWith('<b>')).querySelector('button').click()");
+        browser.await(
+                "dialog",
+                "follows the rule *, which keeps the newest 1 event: all other events go for"
+                        + " good.");
+        browser.click("dialog button.main");
+        browser.await(".page .said", "1 rule,");
+    }
+}
