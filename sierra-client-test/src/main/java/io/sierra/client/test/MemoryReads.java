@@ -135,13 +135,14 @@ final class MemoryReads {
                 .toString();
     }
 
-    /** {@code ESTREAMS [PREFIX text] [AFTER stream] [COUNT n] [WITH VERSION TIME]}. */
+    /** {@code ESTREAMS [PREFIX text] [AFTER stream] [COUNT n] [WITH VERSION TIME EVENTS]}. */
     private void list(Words words, RespWriter out) throws Refusal {
         String prefix = "";
         byte[] after = {};
         long count = DEFAULT_COUNT;
         boolean withVersion = false;
         boolean withTime = false;
+        boolean withEvents = false;
         while (words.hasNext()) {
             if (words.skipIf("PREFIX")) {
                 prefix = words.next("text after PREFIX");
@@ -153,9 +154,11 @@ final class MemoryReads {
                     throw new Refusal("INVALIDARG number 0 must not be less than 1");
                 }
             } else if (words.skipIf("WITH")) {
-                withVersion = words.skipIf("VERSION");
-                withTime = words.skipIf("TIME");
-                withVersion |= words.skipIf("VERSION");
+                while (words.isNext("VERSION") || words.isNext("TIME") || words.isNext("EVENTS")) {
+                    withVersion |= words.skipIf("VERSION");
+                    withTime |= words.skipIf("TIME");
+                    withEvents |= words.skipIf("EVENTS");
+                }
             } else {
                 throw words.unexpected("PREFIX, AFTER, COUNT, WITH or end of input");
             }
@@ -175,7 +178,7 @@ final class MemoryReads {
         out.map(2).simple("has_more").bool(end < rest.size()).simple("streams").array(end);
         for (List<MemoryEvent> stream : rest.subList(0, end)) {
             MemoryEvent last = stream.get(stream.size() - 1);
-            out.map(3 + (withVersion ? 1 : 0) + (withTime ? 1 : 0));
+            out.map(3 + (withVersion ? 1 : 0) + (withTime ? 1 : 0) + (withEvents ? 1 : 0));
             out.simple("stream_id").bulk(last.stream());
             out.simple("partition_key").simple(last.key());
             out.simple("partition_id").number(last.partition());
@@ -184,6 +187,9 @@ final class MemoryReads {
             }
             if (withTime) {
                 out.simple("timestamp").number(last.timestampMillis());
+            }
+            if (withEvents) {
+                out.simple("events").number(stream.size());
             }
         }
     }

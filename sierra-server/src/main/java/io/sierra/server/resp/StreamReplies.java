@@ -26,13 +26,23 @@ public final class StreamReplies {
     /** Answers ESTREAMS: a map of 2, the last of which is an array of maps of 3 to 5. */
     public static void page(
             StreamPage page, boolean withVersion, boolean withTime, RespWriter writer) {
+        page(page, withVersion, withTime, /* withEvents= */ false, writer);
+    }
+
+    /** The same, maybe with the number of each stream's events. */
+    public static void page(
+            StreamPage page,
+            boolean withVersion,
+            boolean withTime,
+            boolean withEvents,
+            RespWriter writer) {
         writer.mapHeader(2);
         writer.key(HAS_MORE);
         writer.bool(page.hasMore());
         writer.key(STREAMS);
         writer.arrayHeader(page.streams().size());
         for (ListedStream stream : page.streams()) {
-            stream(stream, withVersion, withTime, writer);
+            stream(stream, withVersion, withTime, withEvents, writer);
         }
     }
 
@@ -64,8 +74,12 @@ public final class StreamReplies {
     }
 
     private static void stream(
-            ListedStream stream, boolean withVersion, boolean withTime, RespWriter writer) {
-        writer.mapHeader(3 + (withVersion ? 1 : 0) + (withTime ? 1 : 0));
+            ListedStream stream,
+            boolean withVersion,
+            boolean withTime,
+            boolean withEvents,
+            RespWriter writer) {
+        writer.mapHeader(3 + (withVersion ? 1 : 0) + (withTime ? 1 : 0) + (withEvents ? 1 : 0));
         writer.key(STREAM_ID);
         writer.name(stream.streamId().utf8());
         writer.key(PARTITION_KEY);
@@ -80,6 +94,10 @@ public final class StreamReplies {
         if (withTime) {
             writer.key(TIMESTAMP);
             writer.integer(TimeUnit.NANOSECONDS.toMillis(stream.lastNanos()));
+        }
+        if (withEvents) {
+            writer.key(EVENTS);
+            writer.integer(stream.events());
         }
     }
 }

@@ -79,9 +79,10 @@ final class ExpiryConsoleTest {
         assertThat(browser.textOf("dialog button.main:disabled")).isEqualTo("Trim 3 events");
         client.callWithText("EAPPEND", STREAM, "Named", "number 5");
         browser.type("dialog [name=stream]", STREAM);
-        java.nio.file.Files.write(Path.of("/tmp/trim-a.png"), browser.picture());
+
         browser.click("dialog button.main");
         browser.await(".timeline .said", "3 events");
+        browser.await(".pane:first-child .row[aria-current]", "3 events");
 
         browser.click(".timeline .erase");
         browser.await("dialog", "Erase 3 events for good?");
@@ -103,7 +104,7 @@ final class ExpiryConsoleTest {
     void rules_areAddedAndRemoved_afterAQuestion() throws IOException {
         String pattern = "<b>grö*";
         browser.open(server.page() + "#/retention");
-        browser.await(".empty", "No rules");
+        browser.await(".empty:not([hidden])", "No rules");
 
         browser.type(".rule [name=pattern]", "$users");
         choose(".rule select", "forever");
@@ -136,7 +137,6 @@ final class ExpiryConsoleTest {
         browser.type("dialog input", "*");
         browser.click("dialog button.main");
         browser.await(".page .said", "2 rules, 0 events gone");
-        java.nio.file.Files.write(Path.of("/tmp/trim-b.png"), browser.picture());
 
         browser.evaluate(
                 "[...document.querySelectorAll('tbody tr')].find(row =>"

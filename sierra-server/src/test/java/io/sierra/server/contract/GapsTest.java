@@ -279,6 +279,14 @@ class GapsTest {
             assertThat(call("XREVRANGE " + stream + " + -").elements()).hasSize(length);
             Reply read = call("XREAD STREAMS " + stream + " 1001-1");
             assertThat(read.isNull() ? List.of() : read.get(stream).elements()).hasSize(length);
+            assertThat(call("XLEN " + stream).number()).as(stream).isEqualTo(length);
+            assertThat(
+                            numbers(
+                                    call("ESTREAMS WITH EVENTS PREFIX " + stream)
+                                            .get("streams")
+                                            .elements(),
+                                    "events"))
+                    .isEqualTo(length == 0 ? List.of() : List.of((long) length));
             assertThat(call("EXISTS " + stream).number()).as(stream).isEqualTo(Math.min(1, length));
             assertThat(call("TYPE " + stream).text()).isEqualTo(length == 0 ? "none" : "stream");
             assertThat(call("ESVER " + stream).number()).isEqualTo(end(stream) - 1);

@@ -230,6 +230,24 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
+    void groupOfPartitions_goesOnBehindAGap() throws Exception {
+        call("ETRIM 客户-1 KEEP 1");
+        try (RespClient member = server.connect()) {
+            member.call("HELLO", "3");
+            String id =
+                    Reply.parse(member.call("EPSUB * FROM 0 WITH GROUP g NAMES 1 Named".split(" ")))
+                            .text();
+            List<Reply> push = Reply.read(member).elements();
+            while (!push.getFirst().text().equals("message")) {
+                push = Reply.read(member).elements();
+            }
+
+            assertThat(push.getLast().get("stream_version").number()).isEqualTo(4);
+            assertThat(line("EACK " + id + " " + push.get(2).number())).isEqualTo("+OK");
+        }
+    }
+
+    @Test
     void transaction_refusesIt() throws IOException {
         call("MULTI");
         assertThat(line("ETRIM 客户-1 ALL")).startsWith("-");

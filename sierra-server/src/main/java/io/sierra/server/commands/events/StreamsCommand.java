@@ -13,8 +13,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * {@code ESTREAMS [PREFIX <text>] [AFTER <stream_id>] [COUNT <n>] [WITH VERSION TIME]}: the streams
- * in the order of their names.
+ * {@code ESTREAMS [PREFIX <text>] [AFTER <stream_id>] [COUNT <n>] [WITH VERSION TIME EVENTS]}: the
+ * streams in the order of their names.
  */
 public final class StreamsCommand implements ServerCommand {
     private static final long DEFAULT_COUNT = 100;
@@ -31,6 +31,7 @@ public final class StreamsCommand implements ServerCommand {
         long count = DEFAULT_COUNT;
         boolean withVersion = false;
         boolean withTime = false;
+        boolean withEvents = false;
         while (!words.atEnd()) {
             if (words.takeKeyword("PREFIX")) {
                 prefix = words.takeText("text after PREFIX");
@@ -40,9 +41,12 @@ public final class StreamsCommand implements ServerCommand {
                 count = words.takePositiveNumber();
             } else if (words.takeKeyword("WITH")) {
                 int before = words.position();
-                while (words.isKeyword("VERSION") || words.isKeyword("TIME")) {
+                while (words.isKeyword("VERSION")
+                        || words.isKeyword("TIME")
+                        || words.isKeyword("EVENTS")) {
                     withVersion |= words.isKeyword("VERSION");
                     withTime |= words.isKeyword("TIME");
+                    withEvents |= words.isKeyword("EVENTS");
                     words.skip();
                 }
                 if (words.position() == before) {
@@ -52,7 +56,7 @@ public final class StreamsCommand implements ServerCommand {
                 throw words.unexpected("PREFIX, AFTER, COUNT, WITH or end of input");
             }
         }
-        return new ListStreams(prefix, after, count, withVersion, withTime);
+        return new ListStreams(prefix, after, count, withVersion, withTime, withEvents);
     }
 
     /**
@@ -63,9 +67,15 @@ public final class StreamsCommand implements ServerCommand {
      * @param count after which a page ends, at least 1; streams of one id are not torn apart
      * @param withVersion whether to tell each stream's last version
      * @param withTime whether to tell the time of each stream's last event
+     * @param withEvents whether to tell how many events each stream has
      */
     record ListStreams(
-            String prefix, String after, long count, boolean withVersion, boolean withTime)
+            String prefix,
+            String after,
+            long count,
+            boolean withVersion,
+            boolean withTime,
+            boolean withEvents)
             implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
@@ -73,7 +83,12 @@ public final class StreamsCommand implements ServerCommand {
                     new StreamRange(
                             prefix.getBytes(StandardCharsets.UTF_8),
                             after.getBytes(StandardCharsets.UTF_8));
-            StreamReplies.page(StreamLists.page(range, count, context), withVersion, withTime, out);
+            StreamReplies.page(
+                    StreamLists.page(range, count, context),
+                    withVersion,
+                    withTime,
+                    withEvents,
+                    out);
         }
     }
 }

@@ -42,7 +42,7 @@ export class Catalogue {
 
     async #read(count) {
         const words = ['ESTREAMS', ...(this.#find && !this.#isSearching ? ['PREFIX', this.#find] : []),
-            ...(this.#last ? ['AFTER', this.#last] : []), 'COUNT', count, 'WITH', 'VERSION', 'TIME'];
+            ...(this.#last ? ['AFTER', this.#last] : []), 'COUNT', count, 'WITH', 'TIME', 'EVENTS'];
         const page = await this.#session.call(...words);
         const wanted = this.#find.toLowerCase();
         for (const stream of page.streams) {
@@ -78,7 +78,7 @@ export class Catalogue {
         while (this.hasMore && this.streams.length < MOST_SORTED && isWanted()) {
             await this.more(10 * PAGE);
         }
-        const by = {size: (one) => one.stream_version, time: (one) => one.timestamp}[order];
+        const by = {size: (one) => one.events, time: (one) => one.timestamp}[order];
         return this.streams.toSorted((a, b) => Number(by(b)) - Number(by(a)));
     }
 }

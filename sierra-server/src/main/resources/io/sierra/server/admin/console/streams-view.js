@@ -34,7 +34,12 @@ export class StreamsView {
             this.#timeline.refresh();
             this.#event.refresh();
         };
-        this.#timeline = new Timeline(session, refresh);
+        const refreshAll = () => {
+            this.#searched = null;
+            this.update(this.#place);
+            refresh();
+        };
+        this.#timeline = new Timeline(session, refreshAll);
         this.#event = new EventView(session, refresh);
         this.#upkeep = new Upkeep(session);
         this.element = element('div', {class: 'panes streams'},
@@ -174,7 +179,7 @@ export class StreamsView {
             'aria-current': this.#isCurrent(stream) ? 'true' : null},
             element('strong', {}, element('bdi', {}, stream.stream_id)),
             element('small', {}, element('span', stream.hasNamesake ? {title: `partition_key ${key}`} : {},
-                counted(Number(stream.stream_version) + 1, 'event'), stream.hasNamesake ? ` · key ${key}` : ''),
+                counted(Number(stream.events), 'event'), stream.hasNamesake ? ` · key ${key}` : ''),
                 agoElement(stream.timestamp)));
     }
 }
