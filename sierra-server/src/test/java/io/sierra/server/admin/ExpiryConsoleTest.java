@@ -92,7 +92,7 @@ final class ExpiryConsoleTest {
         choose("dialog select", "all");
         assertThat(browser.textOf("dialog"))
                 .contains("versions 3 to 5", "snapshots")
-                .doesNotContain("Upgrade");
+                .doesNotContain("Older servers");
         browser.type("dialog [name=stream]", STREAM);
         browser.click("dialog button.main");
 

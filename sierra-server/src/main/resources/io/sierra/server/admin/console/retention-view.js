@@ -4,7 +4,7 @@ import {Repetition} from './repetition.js';
 import {text} from './resp.js';
 import {Table} from './table.js';
 import {count, counted, time} from './text.js';
-import {FIRST_TIME} from './trim-button.js';
+import {upgradeNote} from './trim-button.js';
 
 /** Time between two looks, each of which goes through the streams of the rules. */
 const LOOK_MILLIS = 30_000;
@@ -88,7 +88,7 @@ export class RetentionView {
             element('p', {}, named(pattern), ` is to keep ${keptBy(rule)}`, earlier ? `, and no longer ${keptBy(earlier)}.` : '.',
                 rule.keep === 'forever' ? '' : ' All other events go, also those that are there now, and cannot be brought back.'),
             loss && element('p', {class: 'warning'}, loss),
-            this.#known.length === 0 ? element('p', {class: 'warning'}, FIRST_TIME) : null,
+            upgradeNote(this.#known.length === 0),
             field('The pattern, to confirm', typed)], async () => {
             await this.#session.call('ERETAIN', pattern, ...isForAll ? ['ALL'] : [], ...words);
             this.#pattern.value = '';

@@ -60,7 +60,7 @@ export class TrimButton {
         const before = () => extent.value === 'all' ? end : !/^\d+$/.test(number.value) ? first
             : Math.max(first, Math.min(end, extent.value === 'keep' ? end - Number(number.value) : Number(number.value)));
         const question = new Question([field('Take away', extent), numberField, loss,
-            life.can_expire ? null : element('p', {class: 'warning'}, FIRST_TIME),
+            upgradeNote(!life.can_expire),
             field('Id of the stream, to confirm', typed)], async () => {
             await this.#call('ETRIM', target, ...extent.value === 'all' ? ['ALL'] : ['BEFORE', before()]);
             this.#onTrimmed();
@@ -69,9 +69,12 @@ export class TrimButton {
     }
 }
 
-/** What to know before the first event of a store expires. */
-export const FIRST_TIME = 'Upgrade all programs that write first: older Java clients would make a state of the events '
-    + 'that are left. Older servers cannot open this store afterwards.';
+/** What to know before events expire; it is a warning the first time. */
+export function upgradeNote(isFirst) {
+    return element('p', {class: isFirst ? 'warning' : 'said'},
+        'Upgrade all programs that write first: older Java clients would make a state of the events that are left.',
+        isFirst ? ' Older servers cannot open this store afterwards.' : '');
+}
 
 function lossOf(stream, first, before, end, isAll) {
     const versions = before - first === 1 ? `version ${first}` : `versions ${first} to ${before - 1}`;
