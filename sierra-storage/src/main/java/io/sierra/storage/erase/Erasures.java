@@ -3,7 +3,6 @@ package io.sierra.storage.erase;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
-import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,8 +16,8 @@ public final class Erasures {
     /** None, for files of which nobody has erased anything. */
     public static final Erasures NONE = new Erasures();
 
-    private final Map<StreamId, ErasuresOfStream> erased = new ConcurrentHashMap<>();
-    private final Map<StreamId, ErasuresOfStream> trimmed = new ConcurrentHashMap<>();
+    private final ErasuresByStream erased = new ErasuresByStream();
+    private final ErasuresByStream trimmed = new ErasuresByStream();
 
     /** Orders with a prefix, by partition and number. */
     private final Map<Integer, Map<Long, PrefixOrder>> prefixes = new ConcurrentHashMap<>();
@@ -51,10 +50,7 @@ public final class Erasures {
                             == null;
         }
         for (Erasure part : erasure.byStream()) {
-            isNew |=
-                    mapOf(part)
-                            .computeIfAbsent(part.streamId(), _ -> new ErasuresOfStream())
-                            .add(part);
+            isNew |= alike(part).add(part);
         }
         if (isNew) {
             count++;
@@ -63,7 +59,7 @@ public final class Erasures {
         return isNew;
     }
 
-    private Map<StreamId, ErasuresOfStream> mapOf(Erasure erasure) {
+    private ErasuresByStream alike(Erasure erasure) {
         return erasure.expiry() == null ? erased : trimmed;
     }
 
@@ -78,13 +74,7 @@ public final class Erasures {
             }
         }
         for (Erasure part : erasure.byStream()) {
-            ErasuresOfStream ofStream = mapOf(part).get(part.streamId());
-            if (ofStream != null && ofStream.remove(part)) {
-                isFound = true;
-                if (ofStream.isEmpty()) {
-                    mapOf(part).remove(part.streamId());
-                }
-            }
+            isFound |= alike(part).remove(part);
         }
         if (isFound) {
             count--;
@@ -100,8 +90,7 @@ public final class Erasures {
     public boolean erase(FrameReader event) {
         return count > 0
                 && !erased.isEmpty()
-                && isAmong(
-                        erased,
+                && erased.concern(
                         event.streamId(),
                         event.partitionId(),
                         event.streamVersion(),
@@ -115,7 +104,7 @@ public final class Erasures {
         }
         StreamId stream = event.streamId();
         long sequence = event.partitionSequence();
-        if (isAmong(trimmed, stream, event.partitionId(), event.streamVersion(), sequence)) {
+        if (trimmed.concern(stream, event.partitionId(), event.streamVersion(), sequence)) {
             return true;
         }
         for (PrefixOrder order : prefixes.getOrDefault(event.partitionId(), Map.of()).values()) {
@@ -128,7 +117,7 @@ public final class Erasures {
 
     /** Whether one of them may let events of a stream expire. */
     public boolean mayExpire(StreamId stream, int partitionId) {
-        return trimmed.containsKey(stream)
+        return trimmed.streams().contains(stream)
                 || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
                         .anyMatch(order -> order.covers(stream));
     }
@@ -140,7 +129,7 @@ public final class Erasures {
 
     /** Streams that they trim; a view. */
     public Set<StreamId> trimmedStreams() {
-        return Collections.unmodifiableSet(trimmed.keySet());
+        return trimmed.streams();
     }
 
     /** Prefixes whose events they let expire. */
@@ -149,16 +138,6 @@ public final class Erasures {
                 .flatMap(orders -> orders.values().stream())
                 .map(PrefixOrder::prefix)
                 .collect(Collectors.toSet());
-    }
-
-    private static boolean isAmong(
-            Map<StreamId, ErasuresOfStream> orders,
-            StreamId stream,
-            int partitionId,
-            long version,
-            long sequence) {
-        ErasuresOfStream ofStream = orders.get(stream);
-        return ofStream != null && ofStream.concern(partitionId, version, sequence);
     }
 
     /** Whether one of them changes an event of the frame. Moves before its first event. */

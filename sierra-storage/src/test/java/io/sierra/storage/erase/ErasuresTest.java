@@ -37,9 +37,9 @@ final class ErasuresTest {
     void concern_isTrueForWhatAnyOfThemErases() {
         Random random = new Random(1);
         for (int round = 0; round < 200; round++) {
-            ErasuresOfStream erasures = new ErasuresOfStream();
+            ErasuresByStream erasures = new ErasuresByStream();
             List<Erasure> all = new ArrayList<>();
-            for (int i = random.nextInt(8); i >= 0; i--) {
+            for (int i = random.nextInt(24); i >= 0; i--) {
                 long first = random.nextInt(40);
                 long last = first + random.nextInt(random.nextBoolean() ? 1 : 30);
                 all.add(erasure(random.nextInt(2), i, first, last));
@@ -48,11 +48,14 @@ final class ErasuresTest {
             all.add(erasure(1, 99, 38, Long.MAX_VALUE));
             erasures.add(all.getLast());
             erasures.remove(all.removeFirst());
+            if (all.size() > 1) {
+                erasures.remove(all.remove(random.nextInt(all.size() - 1)));
+            }
             for (int version = 0; version < 80; version++) {
                 int at = version;
                 for (int partition = 0; partition < 2; partition++) {
                     int id = partition;
-                    assertThat(erasures.concern(id, at, at))
+                    assertThat(erasures.concern(all.getLast().streamId(), id, at, at))
                             .isEqualTo(all.stream().anyMatch(e -> e.concerns(id, at, at)));
                 }
             }
