@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A batch takes all orders to erase, also those that are not due: each segment is written once
  * for all. An expiry waits for the whole delay, since the ids of its events are forgotten
- * afterwards. Expiries begin one batch for each delay at most.
+ * afterwards. Expiries begin one batch for each delay at most, unless they are many.
  */
 final class WaitingOrders {
     /** Orders that may wait: they take memory. */
@@ -39,6 +39,12 @@ final class WaitingOrders {
     /** Pause before orders are tried again that damage holds up. */
     private static final long RETRY_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
+    /**
+     * Number of due expiries that begin a batch at any time. A replica that catches up gets all
+     * orders that were ever given, and no limit refuses them.
+     */
+    private static final int MANY_EXPIRIES = 10_000;
+
     private static final int NUMBER_BITS = 48;
 
     /**
@@ -50,13 +56,13 @@ final class WaitingOrders {
     private final long delayMillis;
 
     /** Orders that are not carried out, by partition and number. */
-    private final Map<Long, Erasure> waiting = new LinkedHashMap<>();
+    private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
 
     /** Those of them that damage holds up, with the reason. */
     private final Map<Long, String> held = new HashMap<>();
 
     /** Orders that the next batch chooses from: they are durable. */
-    private List<Erasure> durable = List.of();
+    private List<Waiting> durable = List.of();
 
     /** Orders that are carried out, oldest first. */
     private final Queue<Done> done = new ArrayDeque<>();
@@ -67,6 +73,8 @@ final class WaitingOrders {
     private boolean isInBatch;
     private long retryMillis = Long.MIN_VALUE;
     private long lastExpiryMillis;
+
+    private record Waiting(Erasure order, long dueMillis) {}
 
     private record Done(Erasure order, long millis) {}
 
@@ -83,7 +91,9 @@ final class WaitingOrders {
     synchronized void add(Erasure order, long nowMillis) {
         hidden.add(order);
         confirmed.add(order);
-        waiting.putIfAbsent(keyOf(order), order);
+        // The clock that has dated it may have been years ahead.
+        long sinceMillis = Math.min(TimeUnit.NANOSECONDS.toMillis(order.timeNanos()), nowMillis);
+        waiting.putIfAbsent(keyOf(order), new Waiting(order, sinceMillis + delayMillis));
     }
 
     private static long keyOf(Erasure order) {
@@ -114,17 +124,19 @@ final class WaitingOrders {
 
     /** Whether a batch is under way, or should begin. */
     synchronized boolean hasDue(long nowMillis) {
-        return isInBatch || waiting.values().stream().anyMatch(order -> isDue(order, nowMillis));
-    }
-
-    private boolean isDue(Erasure order, long nowMillis) {
-        return hasWaited(order, nowMillis)
-                && (order.expiry() == null || Math.abs(nowMillis - lastExpiryMillis) >= delayMillis)
-                && (nowMillis >= retryMillis || !held.containsKey(keyOf(order)));
-    }
-
-    private boolean hasWaited(Erasure order, long nowMillis) {
-        return TimeUnit.NANOSECONDS.toMillis(order.timeNanos()) + delayMillis <= nowMillis;
+        if (isInBatch) {
+            return true;
+        }
+        int expiriesNeeded =
+                Math.abs(nowMillis - lastExpiryMillis) >= delayMillis ? 1 : MANY_EXPIRIES;
+        for (Waiting next : waiting.values()) {
+            if (next.dueMillis <= nowMillis
+                    && (nowMillis >= retryMillis || !held.containsKey(keyOf(next.order)))
+                    && (next.order.expiry() == null || --expiriesNeeded == 0)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Notes that all of them are durable, and may be part of the next batch. */
@@ -138,10 +150,9 @@ final class WaitingOrders {
     synchronized List<Erasure> nextBatch(long nowMillis) {
         durable =
                 durable.stream()
-                        .filter(order -> waiting.containsKey(keyOf(order)))
-                        .filter(order -> order.expiry() == null || hasWaited(order, nowMillis))
+                        .filter(next -> next.order.expiry() == null || next.dueMillis <= nowMillis)
                         .toList();
-        return durable;
+        return durable.stream().map(Waiting::order).toList();
     }
 
     synchronized void onBegin(boolean hasExpiries, long nowMillis) {
@@ -172,7 +183,7 @@ final class WaitingOrders {
 
     /** Those that are not carried out, in the order of their confirmation. */
     synchronized List<Erasure> all() {
-        return List.copyOf(waiting.values());
+        return waiting.values().stream().map(Waiting::order).toList();
     }
 
     /**

@@ -1,0 +1,84 @@
+package io.sierra.storage.bucket;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Expiry;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** When orders are due, and when they are forgotten. */
+@DisplayName("orders that wait")
+final class WaitingOrdersTest {
+    private static final long HOUR = 3_600_000;
+    private static final long NOW = 1_700_000_000_000L;
+
+    private final Erasures hidden = new Erasures();
+    private final WaitingOrders waiting = new WaitingOrders(hidden, new Erasures(), HOUR);
+    private long numbers;
+
+    private Erasure trim(long givenMillis) {
+        long number = numbers++;
+        Erasure order =
+                new Erasure(
+                        0,
+                        number,
+                        0,
+                        TimeUnit.MILLISECONDS.toNanos(givenMillis),
+                        StreamId.of("größe-" + number),
+                        0,
+                        9,
+                        0,
+                        9,
+                        new Expiry.Trim(/* isAll= */ true, /* snapshotsEnd= */ 0));
+        waiting.add(order, NOW);
+        return order;
+    }
+
+    private List<Erasure> carryOut(long nowMillis) {
+        assertThat(waiting.hasDue(nowMillis)).isTrue();
+        waiting.onDurable();
+        List<Erasure> batch = waiting.nextBatch(nowMillis);
+        waiting.onBegin(/* hasExpiries= */ true, nowMillis);
+        waiting.onEnd(batch, Map.of(), nowMillis);
+        return batch;
+    }
+
+    @Test
+    void fewExpiries_beginOneBatchForEachDelay() {
+        trim(NOW - HOUR);
+        Erasure later = trim(NOW - HOUR / 2);
+        assertThat(carryOut(NOW)).hasSize(1);
+
+        assertThat(waiting.hasDue(NOW + HOUR - 1)).isFalse();
+        assertThat(carryOut(NOW + HOUR)).containsExactly(later);
+    }
+
+    /** No limit holds a replica back that catches up: it gets all orders that were ever given. */
+    @Test
+    void manyOldExpiries_areDueAtOnce() {
+        trim(NOW - HOUR);
+        carryOut(NOW);
+        for (int i = 0; i < 20_000; i++) {
+            trim(NOW - HOUR);
+        }
+        trim(NOW);
+
+        assertThat(carryOut(NOW + 1_000)).hasSize(20_000);
+        waiting.forgetDone(NOW + 62_000);
+        assertThat(hidden.count()).isEqualTo(1);
+    }
+
+    @Test
+    void expiryFromAClockThatWasAhead_waitsForOneDelay() {
+        Erasure ahead = trim(NOW + 1_000 * HOUR);
+
+        assertThat(waiting.hasDue(NOW + HOUR - 1)).isFalse();
+        assertThat(carryOut(NOW + HOUR)).containsExactly(ahead);
+    }
+}
