@@ -256,27 +256,8 @@ final class Eraser implements AutoCloseable {
         if (batch == null) {
             return false;
         }
-        while (batch.segmentsLeft() > 0) {
-            int next = batch.nextSegment();
-            if (next >= index.sealedSegments()) {
-                segmentToEnd = next;
-                return false; // the bucket's thread ends it
-            }
-            if (batch.erasures().hasExpiries()
-                    && !catalogue.get().isReadyForExpiry(next, task::request)) {
-                return false;
-            }
-            SegmentId segment = files.segment(bucketId, next);
-            SegmentReplacer.Outcome outcome =
-                    replacer.replace(segment, batch.erasures(), partitionIds);
-            if (outcome.isIndexStale()) {
-                index.renew(next);
-            }
-            batch.onDone(segment, outcome); // not after a failure, such as a full disk
-            segmentsLeft = batch.segmentsLeft();
-            if (outcome.isChanged()) {
-                return true;
-            }
+        if (batch.segmentsLeft() > 0) {
+            return eraseNext(batch); // one at a time: a stop and other buckets wait for it
         }
         if (batch.erasures().hasExpiries()) {
             index.renewRuns();
@@ -286,6 +267,27 @@ final class Eraser implements AutoCloseable {
         }
         end(batch);
         return false;
+    }
+
+    /** Goes through the next segment of a batch; returns false if that has to wait. */
+    private boolean eraseNext(EraseBatch batch) throws IOException {
+        int next = batch.nextSegment();
+        if (next >= index.sealedSegments()) {
+            segmentToEnd = next;
+            return false; // the bucket's thread ends it
+        }
+        if (batch.erasures().hasExpiries()
+                && !catalogue.get().isReadyForExpiry(next, task::request)) {
+            return false;
+        }
+        SegmentId segment = files.segment(bucketId, next);
+        SegmentReplacer.Outcome outcome = replacer.replace(segment, batch.erasures(), partitionIds);
+        if (outcome.isIndexStale()) {
+            index.renew(next);
+        }
+        batch.onDone(segment, outcome); // not after a failure, such as a full disk
+        segmentsLeft = batch.segmentsLeft();
+        return true;
     }
 
     /** Returns null if there are no orders for one. */

@@ -46,17 +46,12 @@ final class SegmentReplacer {
      * @param unsure see {@link ReplacedEntries.Found}
      * @param isIndexStale whether the segment may have lost events that its index has
      */
-    record Outcome(
-            List<DamagedPart> damage,
-            Set<Integer> unsure,
-            boolean isIndexStale,
-            boolean isChanged) {
+    record Outcome(List<DamagedPart> damage, Set<Integer> unsure, boolean isIndexStale) {
         private static Outcome passed(String problem) {
             return new Outcome(
                     List.of(DamagedPart.wholeSegment(problem)),
                     Set.of(),
-                    /* isIndexStale= */ false,
-                    false);
+                    /* isIndexStale= */ false);
         }
     }
 
@@ -145,12 +140,7 @@ final class SegmentReplacer {
                         || isMostlyUnused(segment, end.dataEnd());
         if (isNeeded) {
             archive.beforeErasing(segment.segmentNumber());
-            write(eraser, segment, end.dataEnd());
-            if (orders.hasExpiries()) {
-                catalogue.get().beforeExpiry(segment.segmentNumber(), orders, isClosed);
-            }
-            ArchiveNotes.beforeReplacing(files.device(), segment);
-            files.device().rename(temporaryPath, segment.dataFile());
+            write(eraser, segment, end.dataEnd(), orders);
         }
         // Always: an attempt before this one may have got no further than the new name.
         files.mappings().invalidate(segment.dataFile());
@@ -159,7 +149,7 @@ final class SegmentReplacer {
         files.device().syncDirectory(SegmentId.bucketDirectory(bucketId));
         // A new index would end at the damage; the old one still tells what is lost.
         boolean isIndexStale = runs != null && runs.hasRuns() && eraser.damage().isEmpty();
-        return new Outcome(eraser.damage(), dead.unsure(), isIndexStale, isNeeded);
+        return new Outcome(eraser.damage(), dead.unsure(), isIndexStale);
     }
 
     /** Whether a file has far more room than frames: its segment may have ended for this batch. */
@@ -169,7 +159,9 @@ final class SegmentReplacer {
         }
     }
 
-    private void write(SegmentEraser eraser, SegmentId segment, long dataEnd) throws IOException {
+    /** Writes the new file, and gives it the name of the old one. */
+    private void write(SegmentEraser eraser, SegmentId segment, long dataEnd, Erasures orders)
+            throws IOException {
         try {
             eraser.writePacked(
                     open(segment),
@@ -179,6 +171,11 @@ final class SegmentReplacer {
                     temporaryPath,
                     () -> isClosed.getAsBoolean() ? WritePace.PROMPT : WritePace.STEADY);
             eraser.verify(files.device().openForReading(temporaryPath), dataEnd);
+            if (orders.hasExpiries()) {
+                catalogue.get().beforeExpiry(segment.segmentNumber(), orders, isClosed);
+            }
+            ArchiveNotes.beforeReplacing(files.device(), segment);
+            files.device().rename(temporaryPath, segment.dataFile());
         } catch (IOException e) {
             deleteLeftOver(); // a full disk needs the room
             throw e;
