@@ -274,16 +274,33 @@ public final class BucketReader {
                 && cursor.isExpiredAt(found.location(), streamId, version);
     }
 
-    /** See {@link EventReader#lifeStart}. */
+    /**
+     * See {@link EventReader#lifeStart}. Of orders that were made at the same time, the one that is
+     * stored last need not name the most events.
+     */
     long lifeStart(int partitionId, StreamId streamId) throws IOException {
+        StreamKey lives = StreamKey.ofLives(streamId, partitionId);
         FoundEvent found = new FoundEvent();
-        if (lastVersionUpTo(StreamKey.ofLives(streamId, partitionId), Long.MAX_VALUE, found) < 0) {
-            return 0;
+        FoundEvent lastNamed = new FoundEvent();
+        long start = 0;
+        long number = lastVersionUpTo(lives, Long.MAX_VALUE, found);
+        while (number >= 0) {
+            Erasure order;
+            try (FrameCursor cursor = cursor()) {
+                order = Erasure.in(cursor.moveTo(found.location()));
+            }
+            if (order == null) {
+                break;
+            }
+            start = Math.max(start, order.lastVersion() + 1);
+            number = lastVersionUpTo(lives, number - 1, found);
+            if (number >= 0
+                    && index.lastSequenceUpTo(partitionId, order.lastSequence(), lastNamed) >= 0
+                    && found.location() <= lastNamed.location()) {
+                break; // those before an event of this order name earlier ones
+            }
         }
-        try (FrameCursor cursor = cursor()) {
-            Erasure order = Erasure.in(cursor.moveTo(found.location()));
-            return order == null ? 0 : order.lastVersion() + 1;
-        }
+        return start;
     }
 
     /** First of the lost versions around this one, as their frame tells. */
@@ -343,6 +360,7 @@ public final class BucketReader {
     /** Returns where there is more, or {@link ScanRange#NO_MORE}. */
     private static long visit(EventWalk walk, long count, EventVisitor visitor) throws IOException {
         long left = count;
+        long passed = 0;
         long unseen = walk.isSelective() ? ScanRange.MAX_LOOKED_AT : Long.MAX_VALUE;
         while (walk.isInRange()) {
             if (unseen <= 0 || (left == 0 && !walk.looksAhead())) {
@@ -359,6 +377,9 @@ public final class BucketReader {
                 walk.advance();
             } else {
                 unseen--;
+                if (++passed > ScanRange.MAX_LOOKED_AT) {
+                    SharedThreads.requireNone(); // an order may hide millions, each to be read
+                }
             }
         }
         return ScanRange.NO_MORE;

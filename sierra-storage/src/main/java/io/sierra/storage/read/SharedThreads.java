@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps threads that serve many readers out of the archive, which may be slow or hang. A read that
- * needs it ends there, and goes on in {@linkplain #newArchiveThreads threads for the archive}.
+ * needs it ends there, and goes on in {@linkplain #newArchiveThreads threads for the archive}. So
+ * does one that has to pass very many expired events.
  */
 public final class SharedThreads {
     /** Reads of one kind that wait for the archive at a time. */
@@ -48,7 +49,7 @@ public final class SharedThreads {
         return SHARED.call(work);
     }
 
-    /** To be called before an archived segment is read. */
+    /** To be called before an archived segment is read, or other work that may take as long. */
     static void requireNone() throws InArchiveException {
         if (IS_SHARED.isBound()) {
             throw new InArchiveException();
