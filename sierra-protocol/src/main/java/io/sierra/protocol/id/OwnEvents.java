@@ -39,6 +39,15 @@ public final class OwnEvents {
         if (OwnStreams.isKeyOfOrders(key)) {
             return "partition key %s is that of orders to erase events: use EERASE".formatted(key);
         }
+        if (PendingStreams.contains(stream)) {
+            String name = new String(eventName, UTF_8);
+            return !isCopy
+                            && (name.equals(PendingStreams.REQUESTS)
+                                    || name.equals(PendingStreams.SNAPSHOT))
+                    ? "stream %s is the server's own, and only the server writes %s there: use XGROUP"
+                            .formatted(stream, name)
+                    : null;
+        }
         if (!OwnStreams.contains(stream)) {
             return null;
         }

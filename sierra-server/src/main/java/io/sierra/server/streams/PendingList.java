@@ -7,7 +7,6 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -63,17 +62,29 @@ public final class PendingList {
     /**
      * The entries that may be claimed, the longest idle first.
      *
-     * @param withSetAside whether those that are set aside count; they come first
+     * @param withSetAside whether those that are set aside count
      */
     Iterable<Pending> due(long nowMillis, long minIdleMillis, boolean withSetAside) {
-        Predicate<Pending> isDue = pending -> pending.isDue(nowMillis, minIdleMillis);
         return () ->
-                Stream.concat(
-                                withSetAside
-                                        ? setAside.stream().takeWhile(isDue)
-                                        : Stream.<Pending>empty(),
-                                inTurn.stream().takeWhile(isDue))
+                Stream.iterate(
+                                after(null, withSetAside),
+                                pending ->
+                                        pending != null && pending.isDue(nowMillis, minIdleMillis),
+                                pending -> after(pending, withSetAside))
                         .iterator();
+    }
+
+    /** The entry that follows one by idle time, or the first one; null if there is none. */
+    private @Nullable Pending after(@Nullable Pending last, boolean withSetAside) {
+        Pending next = after(last, inTurn);
+        Pending aside = withSetAside ? after(last, setAside) : null;
+        return aside != null && (next == null || LONGEST_IDLE_FIRST.compare(aside, next) < 0)
+                ? aside
+                : next;
+    }
+
+    private static @Nullable Pending after(@Nullable Pending last, NavigableSet<Pending> entries) {
+        return last != null ? entries.higher(last) : entries.isEmpty() ? null : entries.first();
     }
 
     /** The same in the order of versions, from one on. */
@@ -96,15 +107,10 @@ public final class PendingList {
 
     /** Time at which the first entry may be claimed; {@link Long#MAX_VALUE} if none ever may. */
     long firstDueMillis(long minIdleMillis, boolean withSetAside) {
-        long first = firstDueMillis(inTurn, minIdleMillis);
-        return withSetAside ? Math.min(first, firstDueMillis(setAside, minIdleMillis)) : first;
-    }
-
-    private static long firstDueMillis(NavigableSet<Pending> entries, long minIdleMillis) {
-        if (entries.isEmpty()) {
+        Pending first = after(null, withSetAside);
+        if (first == null) {
             return Long.MAX_VALUE;
         }
-        Pending first = entries.first();
         if (first.consumer() == null || minIdleMillis == 0) {
             return 0;
         }

@@ -9,12 +9,15 @@ import io.sierra.server.streams.StreamGroup.Consumer;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +29,9 @@ public final class StoredGroups {
     /** Fewest bytes of requests between two snapshots: about a thousand small events. */
     private static final long SNAPSHOT_BYTES = 256 << 10;
 
+    /** Time from a snapshot until the log before it goes: other nodes may still be reading that. */
+    private static final long TRIM_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
+
     private final StoredStream stream;
     private final StoredLog log;
     private final ListsReader reader;
@@ -33,6 +39,12 @@ public final class StoredGroups {
 
     /** Times of reads on this node that found nothing, and so are in no event. */
     private final Map<ConsumerName, Long> polledMillis = new HashMap<>();
+
+    /** Snapshots of this node before which the log is still to be trimmed, the oldest first. */
+    private final Deque<Written> untrimmed = new ArrayDeque<>();
+
+    /** A snapshot that holds the log up to an exclusive version. */
+    private record Written(long end, long atNanos) {}
 
     private record ConsumerName(String group, String consumer) {}
 
@@ -110,14 +122,34 @@ public final class StoredGroups {
         }
     }
 
-    /** Stores a snapshot if it is time for one. */
-    void keepLogShort() {
-        if (reader.needsSnapshot(SNAPSHOT_BYTES)) {
-            try {
-                var _ = log.append(StoredLog.SNAPSHOT, reader.takeSnapshot());
-            } catch (RefusedException e) {
-                LOG.warn("no snapshot of the groups of {} is stored: {}", stream.id(), e.text());
+    /**
+     * Stores a snapshot if it is time for one, and trims the log before one that is old enough.
+     *
+     * @param hasStored whether this node has just stored requests: one that only reads stores
+     *     nothing
+     */
+    void keepLogShort(boolean hasStored) {
+        try {
+            if (hasStored && reader.needsSnapshot(SNAPSHOT_BYTES)) {
+                storeSnapshot();
             }
+            if (!untrimmed.isEmpty()
+                    && System.nanoTime() - untrimmed.getFirst().atNanos() > TRIM_DELAY_NANOS) {
+                log.trim(untrimmed.removeFirst().end());
+            }
+        } catch (IOException | RefusedException e) {
+            LOG.warn("{} is not kept short this time: {}", stream.logId(), e.getMessage());
+        }
+    }
+
+    private void storeSnapshot() {
+        long end = reader.position();
+        var _ = log.append(StoredLog.SNAPSHOT, reader.takeSnapshot());
+        if (log.mayTrim()) {
+            if (untrimmed.size() > 1) {
+                untrimmed.removeLast(); // one order serves for many snapshots
+            }
+            untrimmed.addLast(new Written(end, System.nanoTime()));
         }
     }
 

@@ -10,7 +10,10 @@ import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.storage.Features;
+import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -105,7 +108,34 @@ final class StoredLog implements RequestLog {
 
     /** Appends an event and waits until it is confirmed; returns its version. */
     long append(byte[] name, byte[] payload) {
-        return switch (BlockingAppend.to(node, appendOf(name, /* id= */ null, payload))) {
+        return append(appendOf(name, /* id= */ null, payload));
+    }
+
+    /** Whether the store has trimmed before: the first time would shut older releases out. */
+    boolean mayTrim() {
+        return node.features().contains(Features.EXPIRED);
+    }
+
+    /** Trims the events before a version. */
+    void trim(long firstVersion) throws IOException {
+        int partitionId = node.partitioning().partitionOf(stream.key());
+        EraseOrder order =
+                ExpiryOrders.trim(
+                        node.reader(),
+                        partitionId,
+                        stream.logId(),
+                        stream.key(),
+                        stream.watermark(),
+                        firstVersion,
+                        /* id= */ null,
+                        /* user= */ null);
+        if (order != null) {
+            var _ = append(new Command.Append(order.partitionKey(), order.event()));
+        }
+    }
+
+    private long append(Command.Append command) {
+        return switch (BlockingAppend.to(node, command)) {
             case AppendResult.Appended appended -> appended.events().getFirst().streamVersion();
             case AppendResult.Refused(var failure) -> throw new RefusedException(failure);
         };

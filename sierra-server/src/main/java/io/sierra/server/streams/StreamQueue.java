@@ -164,10 +164,7 @@ final class StreamQueue {
             plans = plan(round, open);
         }
         open.clear();
-        boolean hasStored = carryOut(round, plans);
-        if (hasStored) {
-            loaded.keepLogShort();
-        }
+        loaded.keepLogShort(/* hasStored= */ carryOut(round, plans));
         if (!askedForStatus.isEmpty()) {
             lastStatus = loaded.status();
         }

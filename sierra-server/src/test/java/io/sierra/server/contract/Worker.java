@@ -46,7 +46,7 @@ final class Worker implements AutoCloseable {
         String inner = reply.elements().stream().map(Worker::show).collect(Collectors.joining(" "));
         String text = RespClient.textOf(reply.text());
         return switch (reply.type()) {
-            case '*' -> "[" + inner + "]";
+            case '*', '>' -> "[" + inner + "]";
             case '%' -> "{" + inner + "}";
             case ':', '-' -> reply.type() + text;
             default -> text;

@@ -2,12 +2,14 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.streams.GroupStatus;
 import io.sierra.server.streams.Unacknowledged;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -232,8 +234,10 @@ final class WorkersTest {
                 .isEqualTo(
                         "[[1-0  :-1 :0] [2-1  :-1 :9223372036854775807] [3-2  :-1 :1] [4-3  :-1"
                                 + " :5]]");
+        assertThat(take("c COUNT 2 CLAIM " + NEVER_DUE + " STREAMS @ >"))
+                .containsExactly("1-0", "2-1");
         assertThat(call("XAUTOCLAIM @ g b " + NEVER_DUE + " 0 JUSTID"))
-                .isEqualTo("[0-0 [1-0 2-1 3-2 4-3] []]");
+                .isEqualTo("[0-0 [3-2 4-3] []]");
     }
 
     @Test
@@ -247,6 +251,72 @@ final class WorkersTest {
         assertThat(take("a STREAMS @ >")).containsExactly("5-4");
         assertThat(call("XAUTOCLAIM @ g b 0 0")).isEqualTo("[0-0 [[5-4 [n 4]]] [1-0 2-1]]");
         assertThat(worker.pending(s)).containsExactly("5-4 b 2");
+    }
+
+    @Test
+    void trimmedEntries_leaveTheListWithACount() throws IOException {
+        take("a COUNT 2 STREAMS @ >");
+        StreamId id = StreamId.of(s);
+        PartitionKey key = server.node().keyRule().keyOf(id);
+
+        assertThat(call("ETRIM @ BEFORE 3")).contains("events :3");
+
+        assertThat(call("XINFO GROUPS @")).endsWith("lag :1]]");
+        assertThat(server.streamGroups().unacknowledged(id, key))
+                .isEqualTo(new Unacknowledged(3, Unacknowledged.NONE));
+        assertThat(call("XAUTOCLAIM @ g b 0 0 COUNT 1")).isEqualTo("[2-1 [] [1-0]]");
+        assertThat(call("XAUTOCLAIM @ g b 0 2-1")).isEqualTo("[0-0 [] [2-1]]");
+        assertThat(server.streamGroups().loaded())
+                .contains(new GroupStatus(id, "g", 1, 0, 0, 2, 2));
+
+        call("ETRIM @ ALL");
+
+        assertThat(take("a BLOCK 1 STREAMS @ >")).isEmpty();
+        assertThat(call("XGROUP CREATE @ h $")).isEqualTo("OK");
+        assertThat(call("XADD @ 5-* n 4")).isEqualTo("5-4");
+        assertThat(take("a STREAMS @ >")).containsExactly("5-4");
+    }
+
+    @Test
+    void logOfGroups_isTheServersOwn() throws IOException {
+        for (String command :
+                List.of(
+                        "EAPPEND $pending-@ Requests",
+                        "EERASE $pending-@ - +",
+                        "ETRIM $pending-@ KEEP 0")) {
+            assertThat(call(command))
+                    .startsWith("-INVALIDARG stream $pending-@ is the server's own");
+        }
+    }
+
+    @Test
+    void logOfGroups_isLeftOutUnlessNamed() throws IOException {
+        try (RealServer own = new RealServer();
+                Worker one = new Worker(own.connect());
+                Worker listener = new Worker(own.connect())) {
+            for (int i = 0; i < 105; i++) { // more than a page of SCAN
+                one.call("XGROUP CREATE empty-" + i + " g 0 MKSTREAM");
+            }
+            one.call("XGROUP CREATE jobs g 0 MKSTREAM");
+            one.add("jobs", 0, 1);
+
+            assertThat(one.call("SCAN 0")).isEqualTo("[0 [jobs]]");
+            assertThat(one.call("KEYS *")).isEqualTo("[jobs]");
+            assertThat(one.call("KEYS $pending-j*")).isEqualTo("[$pending-jobs]");
+            assertThat(one.call("DBSIZE")).isEqualTo(":1");
+            assertThat(one.call("ECOUNT BY NAME"))
+                    .isEqualTo("[streams :1 events :1 names [$entry :1]]");
+            assertThat(one.call("ECOUNT PREFIX $pending-")).isEqualTo("[streams :106 events :106]");
+            one.call("HELLO 3");
+            listener.call("HELLO 3");
+            assertThat(one.call("EPSUB * FROM 0")).doesNotStartWith("-");
+            assertThat(Worker.show(one.read())).startsWith("[subscribe");
+            assertThat(Worker.show(one.read())).contains("stream_id jobs ");
+            assertThat(listener.call("EPSUB * FROM 0 WITH STREAMPREFIX $pending-j"))
+                    .doesNotStartWith("-");
+            assertThat(Worker.show(listener.read())).startsWith("[subscribe");
+            assertThat(Worker.show(listener.read())).contains("stream_id $pending-jobs ");
+        }
     }
 
     @Test
@@ -335,10 +405,9 @@ final class WorkersTest {
     }
 
     @Test
-    void acknowledgementsOfAPipeline_shareEventsAndPrecedeLaterReads() throws IOException {
+    void acknowledgementsOfAPipeline_precedeLaterReads() throws IOException {
         worker.add(s, 4, 196);
         List<String> ids = take("a STREAMS @ >");
-        long before = events();
 
         for (String id : ids) {
             worker.send("XACK " + s + " g " + id);
@@ -350,7 +419,6 @@ final class WorkersTest {
         }
         assertThat(Worker.show(worker.read())).contains("pending :0");
         assertThat(ids).hasSize(200);
-        assertThat(events() - before).isLessThanOrEqualTo(200);
     }
 
     private String transaction(String result) throws IOException {
@@ -521,12 +589,25 @@ final class WorkersTest {
         }
     }
 
+    /** Whether few events are left in the log; a call lets the groups look at the time. */
+    private static boolean isShort(Worker one) {
+        try {
+            one.call("XPENDING jobs g");
+            return one.ask("XRANGE $pending-jobs - +").elements().size() < 100;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     @Test
-    void restart_goesOnFromTheSnapshot(@TempDir Path directory) throws IOException {
+    void restart_goesOnFromTheSnapshot_beforeWhichTheLogIsTrimmed(@TempDir Path directory)
+            throws Exception {
         String consumer = "c".repeat(1000); // long requests bring the snapshot soon
         List<String> before;
         try (RealServer own = RealServer.withSmallSegmentsIn(directory);
                 Worker one = new Worker(own.connect())) {
+            one.add("other", 0, 1);
+            one.call("ETRIM other KEEP 0"); // logs are trimmed in a store that has trimmed
             one.add("jobs", 0, 251);
             one.call("XGROUP CREATE jobs g 0");
             for (int i = 0; i < 250; i++) {
@@ -535,6 +616,7 @@ final class WorkersTest {
             one.call("XACK jobs g 1-0 250-249");
             before = one.pending("jobs");
             assertThat(one.call("XRANGE $pending-jobs - +")).containsOnlyOnce("name Snapshot");
+            RealCluster.await("the log is trimmed", () -> isShort(one));
         }
 
         try (RealServer own = RealServer.withSmallSegmentsIn(directory);

@@ -4,11 +4,14 @@ import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StreamPage;
+import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,6 +93,15 @@ final class FakeReader implements EventReader {
     }
 
     /** Ignores the grouping. */
+    /** Lists only the streams of groups of workers, of which it has none. */
+    @Override
+    public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
+            throws IOException {
+        return PendingStreams.hasPrefix(range.prefix(), range.prefix().length)
+                ? StreamPage.EMPTY
+                : EventReader.super.listStreams(range, count, watermarks);
+    }
+
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {

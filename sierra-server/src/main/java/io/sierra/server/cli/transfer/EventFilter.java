@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.PendingStreams;
 import io.sierra.server.access.Access;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,12 @@ final class EventFilter {
     private boolean withUsers;
 
     private long ofUsers;
+    private boolean namesStream;
+
+    /** Notes that the export is of one stream, which may be that of groups of workers. */
+    void onNamedStream() {
+        namesStream = true;
+    }
 
     /** Whether the given range of times is empty. */
     boolean isEmptyRange() {
@@ -53,7 +60,10 @@ final class EventFilter {
                 firstMillis <= timestampMillis
                         && timestampMillis < endMillis
                         && (name == null || name.equals(event.text("event_name")))
-                        && event.text("stream_id").startsWith(prefix);
+                        && event.text("stream_id").startsWith(prefix)
+                        && (namesStream
+                                || prefix.startsWith(PendingStreams.PREFIX)
+                                || !event.text("stream_id").startsWith(PendingStreams.PREFIX));
         if (isChosen && !withUsers && Access.isStreamOfUsers(event.bytes("stream_id"))) {
             ofUsers++;
             return false;

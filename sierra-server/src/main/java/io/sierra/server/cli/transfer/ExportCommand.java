@@ -105,6 +105,7 @@ final class ExportCommand extends RemoteCommand {
 
     private List<Scan> scans(ServerLink link) throws IOException {
         if (stream != null) {
+            filter.onNamedStream();
             Scan scan = Scan.ofStream(link, stream, partitionKey);
             if (scan.events() == 0) {
                 err().println(noSuchStream(stream));

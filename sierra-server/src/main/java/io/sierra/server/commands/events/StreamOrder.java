@@ -6,6 +6,7 @@ import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -98,7 +99,9 @@ public record StreamOrder(
 
     private void begin(Client client, Maker maker, BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
-        if (OWN_STREAMS.contains(streamId) || OwnStreams.isOfRules(streamId, key)) {
+        if (OWN_STREAMS.contains(streamId)
+                || OwnStreams.isOfRules(streamId, key)
+                || PendingStreams.contains(streamId)) {
             throw Words.because("stream " + streamId + " is the server's own");
         }
         String user = client.access().userName();

@@ -153,7 +153,7 @@ public final class ClientSubscriptions {
         PushFormat named = seen == command ? format : RenamedStreams.of(format, command, seen);
         ClientSubscription subscription =
                 new ClientSubscription(client.connection(), named, this::forget);
-        EventFilter wanted = client.access().seen(filter);
+        EventFilter wanted = client.access().seen(EventMatcher.withoutPending(command, filter));
         subscription.bind(client.node().subscriptions().open(seen, wanted, subscription));
         add(subscription);
         return subscription;

@@ -99,7 +99,7 @@ final class GroupFeed implements Feed, GroupMember {
                         ? ClientConnection.textOf(subscriber.connection().remoteAddress())
                         : clientName;
         long heartbeatMillis = command.options().heartbeatMillis();
-        EventFilter wanted = eventsOf(command.options());
+        EventFilter wanted = EventMatcher.withoutPending(command, eventsOf(command.options()));
         this.subscription =
                 subscriptions.openWithoutPartitions(
                         command.window(),

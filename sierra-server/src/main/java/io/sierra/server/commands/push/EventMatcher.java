@@ -1,12 +1,15 @@
 package io.sierra.server.commands.push;
 
 import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
+import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.text.GlobPattern;
 import io.sierra.storage.read.EventNames;
 import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
@@ -40,6 +43,24 @@ public final class EventMatcher {
     /** Events of streams whose id matches. */
     public static EventFilter of(GlobPattern streamIds) {
         return new StreamGlob(streamIds);
+    }
+
+    /**
+     * The filter of a subscription, without the requests of groups of workers unless it names their
+     * streams: there are up to two for each entry, and they mean nothing to its consumer.
+     */
+    public static EventFilter withoutPending(Command.Subscribe command, EventFilter filter) {
+        byte[] prefix =
+                filter instanceof StreamGlob glob
+                        ? glob.pattern.literalStart()
+                        : command.options().streamPrefix();
+        if (command instanceof Command.SubscribeStreams
+                || PendingStreams.hasPrefix(prefix, prefix.length)) {
+            return filter;
+        }
+        EventFilter pending =
+                new StreamPrefix(PendingStreams.PREFIX.getBytes(StandardCharsets.UTF_8));
+        return event -> filter.matches(event) && !pending.matches(event);
     }
 
     /** Streams whose id has this prefix. */

@@ -154,6 +154,16 @@ final class ImportExportTest {
     }
 
     @Test
+    void requestsOfWorkers_areLeftOutUnlessNamed() throws Exception {
+        assertThat(importFile(write(line("a", 0), line("$pending-a", 0))).exitCode()).isZero();
+
+        assertThat(exported()).hasSize(1);
+        assertThat(exported("--prefix", "$")).isEmpty();
+        assertThat(exported("--prefix", "$pending-")).hasSize(1);
+        assertThat(exported("--stream", "$pending-a")).hasSize(1);
+    }
+
+    @Test
     void import_packedFile_isUnpacked() throws Exception {
         Path file = directory.resolve("events");
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
