@@ -294,6 +294,42 @@ final class ArchiveTest {
     }
 
     @Test
+    void trim_reachesTheArchive_andGivesNoVersionTwiceWhileThatIsAway() throws IOException {
+        move();
+        store.trimAll(StreamId.of(PERSON));
+        restart(); // nothing is mapped
+        move();
+        disk.mount(MOUNT, new MemoryDevice());
+        carryOutErasures();
+        assertThat(store.eraseStatus(null).problem()).contains("is it mounted?");
+        disk.mount(MOUNT, archive);
+        carryOutErasures();
+        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        assertThat(Markers.in(archive, SECRET)).isEmpty();
+        assertThat(disk.linkTarget(StoreOnDisk.dataFile(0))).as("it has moved again").isPresent();
+        requireWhole(disk);
+        restart();
+
+        disk.mount(MOUNT, new MemoryDevice());
+        NewEvent first = NewEvents.event(PERSON, ExpectedVersion.empty());
+        assertThat(appendPatiently(first)).isInstanceOf(AppendResult.Refused.class);
+        disk.mount(MOUNT, archive);
+
+        assertThat(appendPatiently(first)).isInstanceOf(AppendResult.Appended.class);
+        assertThat(store.streamVersion(StreamId.of(PERSON))).isEqualTo(3);
+    }
+
+    /** Sends an event again for as long as a frame is on its way from the archive. */
+    private AppendResult appendPatiently(NewEvent event) {
+        AppendResult answer = store.append(event);
+        while (answer instanceof AppendResult.Refused(Failure.MailboxFull _)) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+            answer = store.append(event);
+        }
+        return answer;
+    }
+
+    @Test
     void storesOfOneId_shareAnArchive() throws IOException {
         store.close();
         MemoryDevice first = disk;
@@ -497,11 +533,7 @@ final class ArchiveTest {
         assertThat(store.append(NewEvents.event(PERSON, new ExpectedVersion.Exactly(2))))
                 .isInstanceOf(AppendResult.Appended.class);
         assertThat(waiting).isEmpty();
-        AppendResult answer = store.append(repeated);
-        while (answer instanceof AppendResult.Refused(Failure.MailboxFull _)) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-            answer = store.append(repeated);
-        }
+        AppendResult answer = appendPatiently(repeated);
 
         assertThat(answer)
                 .isInstanceOfSatisfying(
