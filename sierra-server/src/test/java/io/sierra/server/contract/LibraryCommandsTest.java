@@ -64,7 +64,7 @@ class LibraryCommandsTest extends ServedTest<Served> {
                 "GET k; $-1|",
                 "TYPE k; +none|",
                 "TTL k; :-2|",
-                "COMMAND COUNT; :76|",
+                "COMMAND COUNT; :77|",
                 "COMMAND DOCS nosuch; *0|",
                 "HELLO 4; -NOPROTO unsupported protocol version|",
                 "HELLO x; -ERR Protocol version is not an integer or out of range|",
@@ -133,7 +133,7 @@ class LibraryCommandsTest extends ServedTest<Served> {
         client.call("HELLO", "3");
         assertThat(client.call("COMMAND", "DOCS", "EAPPEND"))
                 .startsWith("%1\r\n$7\r\neappend\r\n%");
-        assertThat(client.call("COMMAND")).startsWith("*76\r\n*10\r\n");
+        assertThat(client.call("COMMAND")).startsWith("*77\r\n*10\r\n");
     }
 
     @Test
