@@ -342,7 +342,7 @@ public record Group(
         return asideStreams().filter(AsideStream::isWaiting).toList();
     }
 
-    private Stream<AsideStream> asideStreams() {
+    Stream<AsideStream> asideStreams() {
         return partitions.stream().flatMap(share -> share.aside().streams().stream());
     }
 

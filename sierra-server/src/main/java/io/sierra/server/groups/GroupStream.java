@@ -95,6 +95,10 @@ final class GroupStream {
 
     /** Asks other nodes for the end of the partition, which this one may not have heard of. */
     void findLatest() throws GroupException {
+        findLatest(node, partitionId);
+    }
+
+    static void findLatest(Node node, int partitionId) throws GroupException {
         if (!node.seesLatest()) {
             CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
             node.findLatestEnd(partitionId, (_, failure) -> found.complete(failure));

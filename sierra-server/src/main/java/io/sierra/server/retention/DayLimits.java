@@ -10,6 +10,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.groups.SetAsideStreams;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,7 +34,7 @@ import java.util.stream.Collectors;
 
 /**
  * Carries out the rules {@code DAYS} in the partitions that this node leads: once a day, with one
- * order for each rule and partition that has old events. Streams with groups of workers are
+ * order for each rule and partition that has old events. Streams that groups may need are
  * exceptions of that order, and are trimmed one by one. For one thread.
  */
 final class DayLimits {
@@ -45,7 +47,7 @@ final class DayLimits {
     /** Events that are read between two rests. */
     private static final int STEP_EVENTS = 20_000;
 
-    /** Most streams with groups that an order names, or that are trimmed at once. */
+    /** Most streams of groups that an order names, or that are trimmed at once. */
     private static final int MAX_NAMED = 200;
 
     private static final EventSelection PREFIX_ORDERS =
@@ -174,8 +176,40 @@ final class DayLimits {
         return trimEach(rules, task, end, grouped);
     }
 
-    /** Streams with the prefix that have had a group of workers; if there are many, not all. */
-    private List<KeyedStream> groupedStreams(Task task) throws IOException {
+    /** Streams with the prefix that a group may need; if there are many, not all. */
+    private List<KeyedStream> groupedStreams(Task task) throws IOException, RetentionException {
+        Map<StreamId, KeyedStream> streams = new LinkedHashMap<>();
+        for (KeyedStream stream : streamsOfWorkers(task)) {
+            streams.put(stream.id(), stream);
+        }
+        for (KeyedStream stream : streamsSetAside(task)) {
+            streams.put(stream.id(), stream);
+        }
+        return List.copyOf(streams.values());
+    }
+
+    /** Those that groups of partitions have set aside, and that have events left. */
+    private List<KeyedStream> streamsSetAside(Task task) throws IOException, RetentionException {
+        trims.beginBatch();
+        List<String> names =
+                trims.asideSequences().keySet().stream()
+                        .filter(place -> place.partitionId() == task.partitionId)
+                        .map(SetAsideStreams.Place::stream)
+                        .filter(stream -> stream.startsWith(task.rule.name()))
+                        .sorted()
+                        .toList();
+        List<KeyedStream> streams = new ArrayList<>();
+        for (String stream : names) {
+            keyed(new StreamPages(node, stream, id -> id == task.partitionId).next(/* count= */ 1))
+                    .stream()
+                    .filter(first -> first.id().toString().equals(stream))
+                    .forEach(streams::add);
+        }
+        return streams;
+    }
+
+    /** Those that have had a group of workers. */
+    private List<KeyedStream> streamsOfWorkers(Task task) throws IOException {
         StreamPages logs =
                 new StreamPages(
                         node,
@@ -300,6 +334,7 @@ final class DayLimits {
     private boolean trimEach(Rules rules, Task task, long end, List<KeyedStream> streams)
             throws IOException, RetentionException {
         List<Orders.Order> found = new ArrayList<>();
+        trims.beginBatch();
         for (KeyedStream stream : streams) {
             if (task.rule.equals(rules.of(stream.id()))) {
                 long before = trims.firstVersionFrom(stream, end);

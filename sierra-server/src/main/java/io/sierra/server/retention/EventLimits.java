@@ -68,6 +68,7 @@ final class EventLimits {
             return false;
         }
         followLeaderships();
+        trims.beginBatch();
         Failures failures = new Failures();
         boolean hasMore = false;
         for (int id = 0; id < next.length; id++) {
@@ -180,7 +181,7 @@ final class EventLimits {
 
     private void addTrim(
             Rule rule, KeyedStream stream, long before, long fewest, List<Orders.Order> found)
-            throws IOException {
+            throws IOException, RetentionException {
         Orders.Order order = trims.before(rule, stream, before, fewest);
         if (order != null) {
             found.add(order);

@@ -88,7 +88,10 @@ public final class Retention implements AutoCloseable {
                 new Worker("sierra-retention-days", options.pause(), this::stepDays, () -> false);
         SegmentAges ages = node.ages();
         this.days =
-                ages == null ? null : new DayLimits(node, ages, orders, trims, daysWorker::rest);
+                ages == null
+                        ? null
+                        : new DayLimits(
+                                node, ages, orders, new Trims(node, workers), daysWorker::rest);
     }
 
     /** Starts the threads. To be called once. */

@@ -1,21 +1,45 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
+import io.sierra.server.groups.GroupException;
+import io.sierra.server.groups.SetAsideStreams;
 import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.ExpiryOrders;
 import java.io.IOException;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the orders that trim single streams. Any thread. */
+/** Makes the orders that trim single streams, and leaves what groups need. For one thread. */
 final class Trims {
     private final Node node;
-
     private final StreamGroups workers;
+    private final SetAsideStreams aside;
+
+    /** Its last answer; null until an order needs one. */
+    private @Nullable Map<SetAsideStreams.Place, Long> asideSequences;
 
     Trims(Node node, StreamGroups workers) {
         this.node = node;
         this.workers = workers;
+        this.aside = new SetAsideStreams(node);
+    }
+
+    /** Begins a batch of orders, for which groups of partitions are read once at most. */
+    void beginBatch() {
+        asideSequences = null;
+    }
+
+    /** The first sequence that groups of partitions need of each stream that they set aside. */
+    Map<SetAsideStreams.Place, Long> asideSequences() throws IOException, RetentionException {
+        if (asideSequences == null) {
+            try {
+                asideSequences = aside.firstSequences();
+            } catch (GroupException e) {
+                throw new RetentionException("groups cannot be read: " + e.getMessage());
+            }
+        }
+        return asideSequences;
     }
 
     int partitionOf(KeyedStream stream) {
@@ -33,20 +57,33 @@ final class Trims {
 
     /**
      * The order that takes the events before a version; null if there are not enough of them. It
-     * leaves what groups of workers still need.
+     * leaves what groups still need.
      *
      * @param rule on which it rests; null for the server's own streams
      * @param fewest events that are worth the order
      */
     Orders.@Nullable Order before(
-            @Nullable Rule rule, KeyedStream stream, long version, long fewest) throws IOException {
+            @Nullable Rule rule, KeyedStream stream, long version, long fewest)
+            throws IOException, RetentionException {
         Orders.Order order = regardlessOfGroups(rule, stream, version, fewest);
-        long needed = order == null || rule == null ? version : firstNeeded(rule, stream);
+        if (order == null || rule == null) {
+            return order;
+        }
+        long needed = Math.min(firstOfWorkers(rule, stream), firstSetAside(stream));
         return needed >= version ? order : regardlessOfGroups(rule, stream, needed, fewest);
     }
 
+    private long firstSetAside(KeyedStream stream) throws IOException, RetentionException {
+        Long sequence =
+                asideSequences()
+                        .get(
+                                new SetAsideStreams.Place(
+                                        partitionOf(stream), stream.id().toString()));
+        return sequence == null ? Long.MAX_VALUE : firstVersionFrom(stream, sequence);
+    }
+
     /** A client's wish spares undelivered entries, too; an operator's limit only those in work. */
-    private long firstNeeded(Rule rule, KeyedStream stream) throws IOException {
+    private long firstOfWorkers(Rule rule, KeyedStream stream) throws IOException {
         if (rule.keep() == Rule.Keep.ASKED) {
             return workers.unacknowledged(stream.id(), stream.key()).first();
         }

@@ -53,6 +53,7 @@ final class Wishes {
         }
         Rules rules = stored.rules(); // after the wishes: none of them rests on newer ones
         List<Orders.Order> found = new ArrayList<>();
+        trims.beginBatch();
         Failures failures = new Failures();
         taken.forEach((stream, wish) -> {
             var _ = failures.attempt(() -> addOrder(rules, stream, wish, found));
@@ -65,7 +66,7 @@ final class Wishes {
 
     private boolean addOrder(
             Rules rules, KeyedStream stream, Retention.Wish wish, List<Orders.Order> found)
-            throws IOException {
+            throws IOException, RetentionException {
         Rule rule = rules.of(stream.id());
         if (rule == null || rule.keep() != Rule.Keep.ASKED) {
             return false;

@@ -17,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 
 /** Commands of one client, and the waits that tests of rules share. */
@@ -68,6 +69,39 @@ record Calls(RespClient client) implements AutoCloseable {
 
     void awaitFirst(String stream, long version) throws InterruptedException {
         RealCluster.await(stream + " begins at " + version, () -> first(stream) == version);
+    }
+
+    /** Lets members of the group {@code g} die of an event {@code Poison}, until it is aside. */
+    void setAside(Callable<RespClient> door) throws Exception {
+        while (!hasSetAside()) {
+            try (Calls member = new Calls(door.call())) {
+                member.join("Poison");
+                member.nextEvent();
+            }
+            RealCluster.await("it has left", () -> group().get("members").elements().isEmpty());
+            ok("EGROUP g MAXDELIVERIES 2");
+        }
+    }
+
+    private boolean hasSetAside() {
+        return ok("ESUBS GROUPS").elements().stream()
+                .anyMatch(group -> group.map().containsKey("set_aside"));
+    }
+
+    private Reply group() {
+        return ok("ESUBS GROUPS").elements().getFirst();
+    }
+
+    /** Joins the group {@code g} for the events with a name; returns the subscription's id. */
+    String join(String eventName) {
+        ok("HELLO 3");
+        return ok("EPSUB * FROM 0 WITH GROUP g NAMES 1 " + eventName).string();
+    }
+
+    /** The next push with an event. */
+    List<Reply> nextEvent() throws IOException {
+        List<Reply> push = Reply.read(client).elements();
+        return push.getFirst().string().equals("message") ? push : nextEvent();
     }
 
     /** Orders with a name in all partitions. */

@@ -75,6 +75,19 @@ class RetainClusterTest {
     }
 
     @Test
+    void streamThatIsSetAsideAtAnotherNode_isLeftByItsLeader() throws Exception {
+        try (Calls calls = new Calls(cluster.connect(0))) {
+            calls.append("aside-1", 8);
+            calls.ok("EAPPEND aside-1 Poison");
+            calls.append("aside-1", 16);
+            calls.setAside(() -> cluster.connect((leaderOf("aside-1") + 1) % NODES));
+
+            calls.ok("ERETAIN aside-* EVENTS 1");
+            calls.awaitFirst("aside-1", 8);
+        }
+    }
+
+    @Test
     void changeOfARule_fromItsReplyOn_noNodeTrimsByTheOldOne() throws Exception {
         Map<String, Long> firsts = new HashMap<>();
         try (Calls writer = new Calls(cluster.connect(0))) {

@@ -1,0 +1,115 @@
+package io.sierra.server.groups;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.StreamPage;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the streams that any group of the store has set aside. Once it has read all groups, it
+ * waits only for those that may set something aside. For one thread.
+ */
+public final class SetAsideStreams {
+    private static final Logger LOG = LoggerFactory.getLogger(SetAsideStreams.class);
+    private static final int PAGE_STREAMS = 1_000;
+
+    private final Node node;
+    private final Map<StreamId, GroupStream> groups = new HashMap<>();
+    private boolean hasReadAll;
+
+    /** A stream in one partition: others may have the same name. */
+    public record Place(int partitionId, String stream) {}
+
+    /** Prepares the search; reads nothing yet. */
+    public SetAsideStreams(Node node) {
+        this.node = node;
+    }
+
+    /**
+     * The first sequence of each such stream that a group still needs, also while it is given out
+     * again. A group whose own partition is out of service counts as it was last read.
+     */
+    public Map<Place, Long> firstSequences() throws GroupException, IOException {
+        if (hasReadAll) {
+            tryToReadChanged();
+        } else {
+            readAll();
+            hasReadAll = true;
+        }
+        Map<Place, Long> firsts = new HashMap<>();
+        for (GroupStream stream : groups.values()) {
+            if (setsAside(stream.group()) && isInService(stream.partitionId())) {
+                stream.findLatest();
+                stream.refresh();
+            }
+            Group group = stream.group();
+            if (group != null) {
+                addFirsts(group, firsts);
+            }
+        }
+        return firsts;
+    }
+
+    private static boolean setsAside(@Nullable Group group) {
+        return group != null
+                && (group.maxDeliveries() > 0 || group.asideStreams().findAny().isPresent());
+    }
+
+    private static void addFirsts(Group group, Map<Place, Long> firsts) {
+        for (int id = 0; id < group.partitions().size(); id++) {
+            for (AsideStream aside : group.partitions().get(id).aside().streams()) {
+                firsts.merge(new Place(id, aside.id()), aside.sequence(), Math::min);
+            }
+        }
+    }
+
+    /** Asks for the ends first: a node that has just started may not have heard of a group. */
+    private void readAll() throws GroupException, IOException {
+        for (int id = 0; id < node.partitioning().partitionCount(); id++) {
+            if (isInService(id)) {
+                GroupStream.findLatest(node, id);
+            }
+        }
+        readChanged();
+    }
+
+    private void tryToReadChanged() {
+        try {
+            readChanged();
+        } catch (IOException e) {
+            LOG.debug("new groups are read later", e);
+        }
+    }
+
+    private void readChanged() throws IOException {
+        long[] ends = new long[node.partitioning().partitionCount()];
+        Arrays.setAll(ends, id -> isInService(id) ? node.reader().watermark(id) : 0);
+        StreamRange all = new StreamRange(Groups.STREAM_PREFIX, new byte[0]);
+        StreamRange rest = all;
+        while (rest != null) {
+            StreamPage page = node.reader().listStreams(rest, PAGE_STREAMS, ends);
+            for (ListedStream listed : page.streams()) {
+                GroupStream stream =
+                        groups.computeIfAbsent(listed.streamId(), id -> new GroupStream(node, id));
+                if (listed.partitionId() == stream.partitionId()
+                        && listed.lastVersion() >= stream.nextVersion()) {
+                    stream.refresh();
+                }
+            }
+            rest = page.goesOnAfter().map(name -> all.after(name.utf8())).orElse(null);
+        }
+    }
+
+    private boolean isInService(int partitionId) {
+        return !(node.failureOf(partitionId) instanceof Failure.PartitionFailed);
+    }
+}
