@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Gets the libraries that CountEvents.java and SpringEvents.java need:
+<!-- Gets the libraries that the examples in Java need:
        mvn package          copies them to lib/
        java -cp 'lib/*' CountEvents.java counts.txt -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
