@@ -170,6 +170,7 @@ class TrimTest extends ServedTest<RealServer> {
                     ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID or end of input
                     DEL 客户-1 | -ERR unknown command 'DEL': ETRIM <stream_id> ALL deletes a stream for good
                     XTRIM nobody MAXLEN 0 | :0
+                    XTRIM nobody MAXLEN 0 KEEPREF | :0
                     XTRIM 客户-1 MAXLEN | -ERR wrong number of arguments for 'xtrim' command
                     XTRIM 客户-1 KEEP 1 | -ERR syntax error
                     XTRIM 客户-1 MAXLEN -1 | -ERR The MAXLEN argument must be >= 0.

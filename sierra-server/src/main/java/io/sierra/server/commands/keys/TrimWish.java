@@ -25,6 +25,12 @@ record TrimWish(long maxLength, @Nullable EntryId minId, boolean isApproximate, 
 
         /** Takes one with its values if it is next. */
         boolean take(Words words) {
+            // What becomes of pending entries needs no choice: they are never trimmed.
+            if (words.takeKeyword("KEEPREF")
+                    || words.takeKeyword("DELREF")
+                    || words.takeKeyword("ACKED")) {
+                return true;
+            }
             if (words.remaining() < 2) {
                 return false;
             }
@@ -37,10 +43,7 @@ record TrimWish(long maxLength, @Nullable EntryId minId, boolean isApproximate, 
             } else if (words.takeKeyword("LIMIT")) {
                 limit = takeCount(words, "LIMIT");
             } else {
-                // What becomes of pending entries needs no choice: they are never trimmed.
-                return words.takeKeyword("KEEPREF")
-                        || words.takeKeyword("DELREF")
-                        || words.takeKeyword("ACKED");
+                return false;
             }
             return true;
         }
