@@ -99,10 +99,14 @@ final class WorkersTest {
     }
 
     @Test
-    void lag_doesNotDependOnEntriesRead() throws IOException {
+    void lag_followsEntriesReadOnlyBehindAnEntry() throws IOException {
         assertThat(call("XGROUP SETID @ g 0 ENTRIESREAD 7")).isEqualTo("OK");
 
         assertThat(call("XINFO GROUPS @")).endsWith("entries-read :4 lag :4]]");
+
+        assertThat(call("XGROUP SETID @ g 1-0 ENTRIESREAD 7")).isEqualTo("OK");
+
+        assertThat(call("XINFO GROUPS @")).endsWith("entries-read :4 lag :0]]");
     }
 
     @Test

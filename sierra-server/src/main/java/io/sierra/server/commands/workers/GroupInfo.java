@@ -93,14 +93,18 @@ public final class GroupInfo {
     private static void position(StoredGroups groups, StreamGroup group, RespWriter out)
             throws IOException {
         Position position = group.position();
+        long lag = groups.lagOf(group);
         text("last-delivered-id", position.last().id(), out);
         out.bulk("entries-read");
         if (position.entriesRead() == Position.UNKNOWN) {
             out.nullValue();
         } else {
             out.integer(position.entriesRead());
+            if (position.next() > 0) { // as in Redis, ENTRIESREAD counts only behind an entry
+                lag = Math.clamp(groups.stream().end() - position.entriesRead(), 0, lag);
+            }
         }
-        number("lag", groups.lagOf(group), out);
+        number("lag", lag, out);
     }
 
     private static void pending(
