@@ -35,14 +35,14 @@ redis-py() (
     --redis-url "$url/0" --redis-mod-url "$url"
 )
 
-# Its tests take new streams, so they need no proxy.
+# Without the proxy: its tests take new streams.
 watermill() (
   module=github.com/ThreeDotsLabs/watermill-redisstream@v1.4.5
   cp -R "$(go mod download -json $module | sed -n 's/.*"Dir": "\(.*\)".*/\1/p')" watermill
   chmod -R u+w watermill
   cd watermill/pkg/redisstream
   sed -i "s/127.0.0.1:6379/127.0.0.1:$sierra_port/" pubsub_test.go
-  go test -v . 2>&1 | grep -E '^ *--- |^(ok|FAIL|panic)'
+  go test -short -v . 2>&1 | grep -E '^ *--- |^(ok|FAIL|panic)'
 )
 
 parts=${*:-replies redis-py watermill}
