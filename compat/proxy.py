@@ -7,6 +7,7 @@ reports Redis 8.8, or the tests of newer commands would be skipped. Everything e
 
 import asyncio
 import re
+import signal
 import sys
 import uuid
 
@@ -95,4 +96,5 @@ async def main(port, server_port):
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))  # the usual end, and no failure
     asyncio.run(main(int(sys.argv[1]), int(sys.argv[2])))
