@@ -11,6 +11,7 @@ import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventTally;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
@@ -159,6 +160,20 @@ final class ClusterReader implements EventReader {
                 visitor,
                 (rest, left) -> new Question.PartitionEvents(part, rest, left),
                 EventPage::partitionSequence);
+    }
+
+    @Override
+    public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        // As for a scan: a copy that lags may not have the orders.
+        long watermark = Math.max(endSequence, watermark(partitionId));
+        if (isHere(partitionId, watermark)) {
+            return store.expiredRange(partitionId, firstSequence, endSequence);
+        }
+        Question question =
+                new Question.Gone(
+                        new Question.Part(partitionId, watermark), firstSequence, endSequence);
+        return ExpiredRangeCodec.read(new MessageReader(others().ask(question, patience).events()));
     }
 
     /** Makes the question for the rest of a range. */

@@ -25,6 +25,7 @@ sealed interface Question {
     int PARTITION_EVENTS = 7;
     int LIST_STREAMS = 8;
     int COUNT_EVENTS = 9;
+    int EXPIRED_RANGE = 25;
     int ERASURES = 10;
     int SHOW = 15;
     int COUNT_PREFIX = 16;
@@ -107,6 +108,17 @@ sealed interface Question {
 
     /** The version of a stream's last event. */
     record LastVersion(Part part, StreamId streamId, PartitionKey key) implements Question {
+        @Override
+        public List<Part> parts() {
+            return List.of(part);
+        }
+    }
+
+    /**
+     * What has expired in a range of sequences; the answer is as {@link ExpiredRangeCodec} writes
+     * it.
+     */
+    record Gone(Part part, long first, long end) implements Question {
         @Override
         public List<Part> parts() {
             return List.of(part);
@@ -224,6 +236,10 @@ sealed interface Question {
                 write(out.code(LIFE_START), asked.part);
                 out.streamId(asked.streamId).partitionKey(asked.key);
             }
+            case Gone gone -> {
+                write(out.code(EXPIRED_RANGE), gone.part);
+                out.number(gone.first).number(gone.end);
+            }
             case FindEvent find -> write(out.code(FIND_EVENT).eventId(find.id), find.parts);
             case FindStream find ->
                     write(out.code(FIND_STREAM).streamId(find.streamId), find.parts);
@@ -292,6 +308,7 @@ sealed interface Question {
                     new PartitionEvents(part(in), range(in, code), in.number());
             case LAST_VERSION -> new LastVersion(part(in), in.streamId(), in.partitionKey());
             case LIFE_START -> new LifeStart(part(in), in.streamId(), in.partitionKey());
+            case EXPIRED_RANGE -> new Gone(part(in), in.number(), in.number());
             case FIND_EVENT -> {
                 EventId id = in.eventId();
                 yield new FindEvent(parts(in), id);

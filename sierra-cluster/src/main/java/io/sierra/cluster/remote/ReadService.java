@@ -281,6 +281,10 @@ final class ReadService implements AutoCloseable {
             case Question.LastVersion asked ->
                     store.streamVersion(asked.streamId(), asked.key(), asked.part().end());
             case Question.LifeStart asked -> store.lifeStart(asked.streamId(), asked.key());
+            case Question.Gone(Question.Part part, long first, long end) -> {
+                ExpiredRangeCodec.write(store.expiredRange(part.partitionId(), first, end), out);
+                yield 0;
+            }
             case Question.FindEvent find -> asNumber(store.get(find.id(), page(out)));
             case Question.FindStream find ->
                     asNumber(store.hasStream(find.streamId(), endsOf(find.parts())));

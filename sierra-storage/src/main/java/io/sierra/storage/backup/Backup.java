@@ -1,8 +1,10 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupCut.CutSegment;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
@@ -43,6 +45,9 @@ public final class Backup {
     /** Room left for manifests, and for the target's file system. */
     private static final long RESERVED_BYTES = 1 << 20;
 
+    /** Cuts after which a store counts as one whose files never stand still for long enough. */
+    private static final int MAX_CUTS = 20;
+
     private final StoreFiles store;
     private final BackupTarget target;
     private final BackupListener listener;
@@ -52,6 +57,9 @@ public final class Backup {
 
     /** Last segment of the cut, by bucket. */
     private final Map<Integer, CutSegment> lastSegments = new HashMap<>();
+
+    /** Time of each segment's last rewrite, as it was before the cut. */
+    private final Map<SegmentId, Long> rewrittenNanos = new HashMap<>();
 
     private long copiedBytes;
     private int copiedFiles;
@@ -93,6 +101,65 @@ public final class Backup {
                     .filter(copy -> copy.damages().isEmpty())
                     .forEach(copy -> undamaged.put(copy.file(), copy));
         }
+        for (int cuts = 1; ; cuts++) {
+            try {
+                return makeOfCut(start);
+            } catch (RewrittenException e) {
+                if (cuts == MAX_CUTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * A segment was written again after the cut. It may lack events whose order to expire is not in
+     * the cut, and the last versions of streams whose later events are not.
+     */
+    private static final class RewrittenException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        RewrittenException(String file) {
+            super(
+                    file
+                            + " was written again during the backup, as others were in %d attempts before: raise erase.delay_ms"
+                                    .formatted(MAX_CUTS - 1));
+        }
+    }
+
+    private void noteRewrites() throws IOException {
+        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+            for (SegmentFile file : store.segments(bucketId)) {
+                rewrittenNanos.put(file.id(), rewrittenNanosOf(file.id()));
+            }
+        }
+    }
+
+    private long rewrittenNanosOf(SegmentId id) {
+        try {
+            return store.erasedNanos(id);
+        } catch (IOException _) { // copying meets the same, and reports it
+            return 0;
+        }
+    }
+
+    /** Requires the file of the cut; to be called once it is open, as it cannot change then. */
+    private void requireNotRewritten(SegmentId id) throws IOException {
+        long nanos = rewrittenNanosOf(id);
+        if (nanos != 0
+                && nanos != rewrittenNanos.getOrDefault(id, 0L)
+                && metaNow().features().contains(Features.EXPIRED)) {
+            throw new RewrittenException(store.describe(id.dataFile()));
+        }
+    }
+
+    /** Settings with the features that a server has added since the store was opened here. */
+    private MetaFile metaNow() throws IOException {
+        return MetaFile.readIfUndamaged(store.device()).orElse(store.meta());
+    }
+
+    private Result makeOfCut(Instant start) throws IOException {
+        noteRewrites();
         BackupCut cut = BackupCut.of(store);
         cut.segments()
                 .forEach(segment -> lastSegments.put(segment.file().id().bucketId(), segment));
@@ -100,7 +167,11 @@ public final class Backup {
         reportPartitionsOutOfService();
         List<SegmentCopy> copies = new ArrayList<>();
         for (CutSegment segment : cut.segments()) {
-            copies.add(copyOf(segment));
+            SegmentCopy copy = copyOf(segment);
+            copies.add(copy);
+            if (copy.damages().isEmpty()) {
+                undamaged.put(copy.file(), copy); // for the next cut
+            }
         }
         for (int bucketId : new TreeSet<>(copies.stream().map(SegmentCopy::bucketId).toList())) {
             target.device().syncDirectory(target.segmentsDirectory(bucketId));
@@ -108,8 +179,7 @@ public final class Backup {
         BackupManifest manifest =
                 BackupManifest.of(
                         target.nextId(start),
-                        // A server may have added features since the store was opened here.
-                        MetaFile.readIfUndamaged(store.device()).orElse(store.meta()),
+                        metaNow(),
                         clock.instant().toString(),
                         cut.isOfOneInstant(),
                         copies,
@@ -236,6 +306,7 @@ public final class Backup {
         long length;
         boolean isPacked;
         try (DeviceFile source = store.device().openForReading(segment.file().id().dataFile())) {
+            requireNotRewritten(segment.file().id());
             isPacked = staysPacked(segment, source);
             length = isPacked ? source.stored().size() : segment.end();
             copied =

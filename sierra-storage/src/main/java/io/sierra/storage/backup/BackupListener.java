@@ -13,6 +13,9 @@ public interface BackupListener {
     /** Tells how many erasures were carried out that are later than the restored backup. */
     default void erased(int erasures) {}
 
+    /** Tells how many orders to expire were given again that are later than the restored backup. */
+    default void expired(int orders) {}
+
     /** Names a later backup whose erasures are not carried out: its store went another way. */
     default void ofAnotherHistory(String backupId) {}
 

@@ -10,11 +10,13 @@ import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.GoneRuns;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.PackedFile;
+import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
@@ -23,6 +25,7 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.LogEntry;
+import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.Salts;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
@@ -48,6 +51,9 @@ import org.jspecify.annotations.Nullable;
 final class BucketCopy implements AutoCloseable {
     private static final int BATCH_BYTES = 1 << 20;
 
+    /** Room in a segment for each version that one gone frame names, which takes half of it. */
+    private static final int BYTES_FOR_A_VERSION = 64;
+
     private final BackupTarget target;
     private final MetaFile store;
     private final int bucketId;
@@ -64,7 +70,7 @@ final class BucketCopy implements AutoCloseable {
     private final List<SegmentCopy> copies;
 
     private final Map<Integer, Position> positions = new TreeMap<>();
-    private final Map<Integer, EventId> lastEvents = new HashMap<>();
+    private final Map<Integer, LastEvent> lastEvents = new HashMap<>();
     private SegmentId segment;
     private long fileOffset;
     private int eventCount;
@@ -74,6 +80,15 @@ final class BucketCopy implements AutoCloseable {
 
     /** The segment that is written; null as long as nothing is new. */
     private @Nullable DeviceFile file;
+
+    /** Whether some of the orders let events expire. */
+    private boolean hasExpiries;
+
+    /** Whether the segment that is written has gone frames. */
+    private boolean hasGone;
+
+    /** The last event of a partition that is no part of a gone frame. */
+    record LastEvent(long sequence, EventId id) {}
 
     /**
      * A copy that continues an earlier one.
@@ -119,7 +134,7 @@ final class BucketCopy implements AutoCloseable {
     }
 
     private void read(SegmentCopy copy, boolean isLast) throws IOException {
-        Map<Integer, EventId> found = new HashMap<>();
+        Map<Integer, LastEvent> found = new HashMap<>();
         try (FrameWalk frames = target.walk(copy, segment(copy.segmentNumber()))) {
             while (frames.next()) {
                 DamagedRange damage = frames.damage();
@@ -130,14 +145,16 @@ final class BucketCopy implements AutoCloseable {
                 FrameReader frame = frames.frame();
                 if (isLast && frame.kind() == FrameKind.CHECKPOINT) {
                     frame.checkpoint().forEach(end -> positions.put(end.partitionId(), end));
-                } else if (frame.kind().hasEvents()) {
-                    found.put(frame.partitionId(), lastEventIn(frame));
+                } else if (frame.kind().isLogEntry()) {
+                    if (frame.kind().hasEvents()) {
+                        found.put(frame.partitionId(), lastEventIn(frame));
+                    }
                     if (isLast) {
                         eventCount += frame.eventCount();
                         moveBehind(
                                 frame.partitionId(),
                                 frame.digest(),
-                                frame.logIndex(),
+                                frame.lastLogIndex(),
                                 frame.endSequence());
                     }
                 }
@@ -146,14 +163,14 @@ final class BucketCopy implements AutoCloseable {
         found.forEach(lastEvents::putIfAbsent);
     }
 
-    private static EventId lastEventIn(FrameReader frame) {
+    private static LastEvent lastEventIn(FrameReader frame) {
         long high = 0;
         long low = 0;
         while (frame.nextEvent()) {
             high = frame.eventIdMostSignificantBits();
             low = frame.eventIdLeastSignificantBits();
         }
-        return new EventId(high, low);
+        return new LastEvent(frame.endSequence() - 1, new EventId(high, low));
     }
 
     private void moveBehind(int partitionId, int digest, long logIndex, long endSequence) {
@@ -179,7 +196,7 @@ final class BucketCopy implements AutoCloseable {
     }
 
     /** The last event of the partition that the last backup has; null if it has none. */
-    @Nullable EventId lastEventOf(int partitionId) {
+    @Nullable LastEvent lastEventOf(int partitionId) {
         return lastEvents.get(partitionId);
     }
 
@@ -187,14 +204,7 @@ final class BucketCopy implements AutoCloseable {
     void add(int partitionId, List<Event> transaction) throws IOException {
         List<NewEvent> events = transaction.stream().map(Event::event).toList();
         int length = Math.toIntExact(FrameEncoder.lengthOf(events));
-        if (file == null) {
-            open();
-        }
-        if (fileOffset + length + FrameEncoder.lengthOfEmpty() > store.segmentSizeBytes()
-                || eventCount >= SegmentLengths.DEFAULT.segmentEvents()) {
-            beginNext();
-        }
-        makeRoom(length);
+        prepareFrame(length);
         Position before = positionOf(partitionId);
         UUID transactionId = transaction.getFirst().transactionId();
         LogEntry entry =
@@ -234,8 +244,55 @@ final class BucketCopy implements AutoCloseable {
         listener.read(length);
     }
 
-    /** Notes an order to erase events: the copies of earlier backups may have them. */
-    private void noteOrder(int partitionId, List<Event> transaction) {
+    /** Adds expired events after the last one of their partition, up to an exclusive end. */
+    void addGone(int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
+            throws IOException {
+        Position before = positionOf(partitionId);
+        int most = (int) (store.segmentSizeBytes() / BYTES_FOR_A_VERSION);
+        if (lastVersions.size() > most) { // each of them has had a sequence
+            addGone(partitionId, before.nextSequence() + most, lastVersions.subList(0, most));
+            addGone(partitionId, endSequence, lastVersions.subList(most, lastVersions.size()));
+            return;
+        }
+        long logIndex = before.lastLogIndex() + 1;
+        LostEntries run =
+                new LostEntries(
+                        partitionId,
+                        logIndex,
+                        logIndex,
+                        EventStore.ALONE_TERM,
+                        before.nextSequence(),
+                        endSequence,
+                        before.digest(),
+                        /* digest= */ salts.next(),
+                        lastVersions);
+        int length = Math.toIntExact(run.lengthBytes());
+        prepareFrame(length);
+        encoder.encodeGone(
+                batch,
+                new FrameStamp(segment, fileOffset, fileOffset, before.nextSequence()),
+                run,
+                length);
+        moveBehind(partitionId, run.digest(), logIndex, endSequence);
+        fileOffset += length;
+        eventCount += 1 + lastVersions.size(); // as many entries in the indexes
+        hasGone = true;
+    }
+
+    /** Makes room for a frame in the batch, and in the segment or the next one. */
+    private void prepareFrame(int lengthBytes) throws IOException {
+        if (file == null) {
+            open();
+        }
+        if (fileOffset + lengthBytes + FrameEncoder.lengthOfEmpty() > store.segmentSizeBytes()
+                || eventCount >= SegmentLengths.DEFAULT.segmentEvents()) {
+            beginNext();
+        }
+        makeRoom(lengthBytes);
+    }
+
+    /** Notes a transaction if it is an order: the copies of earlier backups may have its events. */
+    void noteOrder(int partitionId, List<Event> transaction) {
         Event first = transaction.getFirst();
         if (Erasure.isOrder(partitionId, first.partitionKey(), first.event())) {
             Erasure order =
@@ -247,18 +304,57 @@ final class BucketCopy implements AutoCloseable {
                             first.event().payload());
             if (order != null) {
                 orders.add(order);
+                hasExpiries |= order.expiry() != null;
             }
         }
     }
 
     /** Makes new copies of the segments that have events which are to be erased. */
     private void erase() throws IOException {
-        for (int i = 0; i < copies.size() && !orders.isEmpty(); i++) {
+        Map<StreamKey, Long> highest = new HashMap<>();
+        for (int i = copies.size() - 1; i >= 0 && !orders.isEmpty(); i--) {
             SegmentCopy copy = copies.get(i);
             SegmentId id = segment(copy.segmentNumber());
-            SegmentEraser eraser = new SegmentEraser(id, orders::concern, /* isDead= */ _ -> false);
+            SegmentEraser eraser = new SegmentEraser(id, orders::erase, /* isDead= */ _ -> false);
+            if (hasExpiries) {
+                noteExpiredVersions(copy, highest);
+                eraser.expiring(
+                        orders::expire,
+                        new GoneRuns(
+                                _ -> true,
+                                (high, low, version) ->
+                                        version
+                                                >= highest.getOrDefault(
+                                                        new StreamKey(high, low), version)));
+            }
             if (eraser.isNeeded(target.open(copy), copy.lengthBytes())) {
                 copies.set(i, without(copy, id, eraser, /* packs= */ i < copies.size() - 1));
+            }
+        }
+    }
+
+    /** Raises the highest expired version of each stream: no frame needs to name a lower one. */
+    private void noteExpiredVersions(SegmentCopy copy, Map<StreamKey, Long> highest)
+            throws IOException {
+        try (FrameWalk frames = target.walk(copy, segment(copy.segmentNumber()))) {
+            FrameReader frame = frames.frame();
+            while (frames.nextValid()) {
+                if (frame.kind() == FrameKind.GONE) {
+                    frame.lostVersions()
+                            .forEach(named ->
+                                    highest.merge(
+                                            new StreamKey(named.keyHigh(), named.keyLow()),
+                                            named.firstVersion(),
+                                            Math::max));
+                }
+                while (frame.kind().hasEvents() && frame.nextEvent()) {
+                    if (orders.expire(frame)) {
+                        highest.merge(
+                                StreamKey.of(frame.streamId(), frame.partitionId()),
+                                frame.streamVersion(),
+                                Math::max);
+                    }
+                }
             }
         }
     }
@@ -332,6 +428,7 @@ final class BucketCopy implements AutoCloseable {
                 positions.values());
         fileOffset = SegmentHeader.LENGTH_BYTES + (long) checkpointLength;
         eventCount = 0;
+        hasGone = false;
     }
 
     private void beginNext() throws IOException {
@@ -401,6 +498,10 @@ final class BucketCopy implements AutoCloseable {
     List<SegmentCopy> finish() throws IOException {
         if (copies.isEmpty() && file == null) {
             open(); // an empty bucket has a segment too
+        }
+        if (hasGone || hasExpiries) {
+            // Only a sealed segment can be packed, and has an end that bounds what damage may take.
+            beginNext();
         }
         complete();
         erase();

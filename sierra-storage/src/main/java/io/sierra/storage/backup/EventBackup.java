@@ -10,6 +10,8 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest.PartitionEnd;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.segment.LostEntries;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -29,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It asks for the events since the last backup, and for the last one before them, which has to
  * be the same: a store that was restored and then went another way needs another target.
+ *
+ * <p>Gone frames stand for the events that have expired, see {@link EventGaps}.
  */
 public final class EventBackup {
     private final MetaFile store;
@@ -51,12 +55,29 @@ public final class EventBackup {
     @FunctionalInterface
     public interface Source {
         /**
-         * Hands over events of a partition, in their order and none left out.
+         * Hands over events of a partition, in their order; only those that have expired are left
+         * out.
          *
          * @param first sequence to begin at
          * @param end exclusive
          */
         void read(int partitionId, long first, long end, Receiver receiver) throws IOException;
+
+        /**
+         * Tells what has expired from a sequence on, up to an exclusive end at most.
+         *
+         * @return null if the source knows nothing of expiry
+         */
+        default @Nullable ExpiredRange gone(int partitionId, long first, long end)
+                throws IOException {
+            return null;
+        }
+
+        /**
+         * Hands over the events of {@code $erased} in a partition from a sequence on, in any order.
+         */
+        default void readOrders(int partitionId, long first, Receiver receiver)
+                throws IOException {}
     }
 
     /** Takes one event after the other. */
@@ -127,6 +148,7 @@ public final class EventBackup {
         if (previous != null) {
             needed.addAll(previous.store().features());
         }
+        List<Long> copied = new ArrayList<>(ends);
         List<SegmentCopy> copies = new ArrayList<>();
         List<PartitionEnd> partitions = new ArrayList<>();
         int copiedFiles = 0;
@@ -141,7 +163,7 @@ public final class EventBackup {
                             clock.millis(),
                             listener)) {
                 for (int id = bucketId; id < store.partitionCount(); id += store.bucketCount()) {
-                    copy(id, ends.get(id), bucket);
+                    copied.set(id, copy(id, ends.get(id), bucket));
                 }
                 copies.addAll(bucket.finish());
                 copiedFiles += bucket.copiedFiles();
@@ -149,20 +171,20 @@ public final class EventBackup {
             }
         }
         for (int id = 0; id < store.partitionCount(); id++) {
-            if (ends.get(id) > 0) {
-                partitions.add(new PartitionEnd(id, ends.get(id), ends.get(id) - 1));
+            if (copied.get(id) > 0) {
+                partitions.add(new PartitionEnd(id, copied.get(id), copied.get(id) - 1));
             }
         }
-        MetaFile copied = store;
+        MetaFile meta = store;
         for (String feature : needed) {
-            copied = copied.withAlso(feature);
+            meta = meta.withAlso(feature);
         }
         BackupManifest manifest =
                 BackupManifest.of(
                         target.nextId(start),
-                        copied,
+                        meta,
                         clock.instant().toString(),
-                        isOfOneInstant,
+                        isOfOneInstant && copied.equals(ends),
                         copies,
                         partitions);
         target.write(manifest);
@@ -183,7 +205,8 @@ public final class EventBackup {
                 : manifest.segments().stream().filter(c -> c.bucketId() == bucketId).toList();
     }
 
-    private void copy(int partitionId, long end, BucketCopy bucket) throws IOException {
+    /** Copies a partition; returns its exclusive end in the backup, which may be a later one. */
+    private long copy(int partitionId, long end, BucketCopy bucket) throws IOException {
         long known = bucket.endOf(partitionId);
         if (known > end) {
             throw wentAnotherWay(
@@ -191,12 +214,58 @@ public final class EventBackup {
                             .formatted(partitionId, end, known));
         }
         if (end == 0) {
-            return;
+            return 0;
         }
-        long first = Math.max(0, known - 1);
-        Transactions transactions = new Transactions(partitionId, known, first, bucket);
-        source.read(partitionId, first, end, transactions);
-        transactions.finish(end);
+        Transactions transactions = new Transactions(partitionId, bucket);
+        BucketCopy.LastEvent last = bucket.lastEventOf(partitionId);
+
+        EventGaps gaps = new EventGaps(source, partitionId, known, transactions);
+        source.read(
+                partitionId,
+                last == null ? known : last.sequence(),
+                end,
+                event -> {
+                    if (event.sequence() >= known) {
+                        gaps.receive(event);
+                    } else if (!new BucketCopy.LastEvent(event.sequence(), event.id())
+                            .equals(last)) {
+                        throw wentAnotherWay(
+                                "event %d of partition %d is another one"
+                                        .formatted(event.sequence(), partitionId));
+                    }
+                });
+        gaps.handOn(end);
+        transactions.flush();
+        long orderedEnd = transactions.hasGaps ? noteLaterOrders(partitionId, end, bucket) : end;
+        if (!transactions.awaitsOrder || orderedEnd == end) {
+            return end;
+        }
+        // Gone frames without an order behind them would count as damage.
+        source.read(partitionId, end, orderedEnd, gaps);
+        gaps.handOn(orderedEnd);
+        transactions.flush();
+        var _ = noteLaterOrders(partitionId, orderedEnd, bucket);
+        return orderedEnd;
+    }
+
+    /**
+     * Notes orders to expire after an end: they may have made gaps before it, and have to take the
+     * older events of those streams, too.
+     *
+     * @return exclusive end of the last one; the given end if there is none
+     */
+    private long noteLaterOrders(int partitionId, long end, BucketCopy bucket) throws IOException {
+        long[] orderedEnd = {end};
+        source.readOrders(
+                partitionId,
+                end,
+                order -> {
+                    if (Erasure.isOrderToExpire(order.event())) {
+                        bucket.noteOrder(partitionId, List.of(order));
+                        orderedEnd[0] = Math.max(orderedEnd[0], order.sequence() + 1);
+                    }
+                });
+        return orderedEnd[0];
     }
 
     private IOException wentAnotherWay(String difference) {
@@ -206,39 +275,42 @@ public final class EventBackup {
     }
 
     /** Regroups events that were appended together. */
-    private final class Transactions implements Receiver {
+    private final class Transactions implements EventGaps.Listener {
         private final int partitionId;
-        private final long known;
+
         private final BucketCopy bucket;
         private final List<Event> gathered = new ArrayList<>();
         private final Set<StreamId> strayStreams = new HashSet<>();
-        private long next;
+        private boolean hasGaps;
 
-        Transactions(int partitionId, long known, long first, BucketCopy bucket) {
+        /** Whether no order to expire has come since the last gap. */
+        private boolean awaitsOrder;
+
+        Transactions(int partitionId, BucketCopy bucket) {
             this.partitionId = partitionId;
-            this.known = known;
-            this.next = first;
+
             this.bucket = bucket;
         }
 
         @Override
-        public void receive(Event event) throws IOException {
-            requireNext(event.sequence());
-            next++;
-            if (event.sequence() < known) {
-                if (!event.id().equals(bucket.lastEventOf(partitionId))) {
-                    throw wentAnotherWay(
-                            "event %d of partition %d is another one"
-                                    .formatted(event.sequence(), partitionId));
-                }
-                return;
-            }
+        public void onEvent(Event event) throws IOException {
+
             if (!gathered.isEmpty()
                     && !gathered.getFirst().transactionId().equals(event.transactionId())) {
                 flush();
             }
             gathered.add(event);
             noteFeaturesOf(event);
+        }
+
+        @Override
+        public void onGone(long endSequence, List<LostEntries.Versions> lastVersions)
+                throws IOException {
+            flush();
+            bucket.addGone(partitionId, endSequence, lastVersions);
+            needed.add(Features.EXPIRED);
+            hasGaps = true;
+            awaitsOrder = true;
         }
 
         private void noteFeaturesOf(Event event) {
@@ -254,31 +326,20 @@ public final class EventBackup {
             } else if (strayStreams.contains(stream)) {
                 needed.add(Features.TAKEOVERS);
             }
-            if (event.isErased()
-                    || Erasure.isOrder(partitionId, event.partitionKey(), event.event())) {
+            if (Erasure.isOrder(partitionId, event.partitionKey(), event.event())) {
+                boolean expires = Erasure.isOrderToExpire(event.event());
+                needed.add(expires ? Features.EXPIRED : Features.ERASURES);
+                awaitsOrder &= !expires;
+            } else if (event.isErased()) {
                 needed.add(Features.ERASURES);
             }
         }
 
-        private void requireNext(long sequence) throws IOException {
-            if (sequence != next) {
-                throw new IOException(
-                        "partition %d has no event %d: a store in which a loss was accepted can only"
-                                        .formatted(partitionId, next)
-                                + " be backed up where its files are, with --dir");
-            }
-        }
-
-        void finish(long end) throws IOException {
-            requireNext(end);
+        void flush() throws IOException {
             if (!gathered.isEmpty()) {
-                flush();
+                bucket.add(partitionId, gathered);
+                gathered.clear();
             }
-        }
-
-        private void flush() throws IOException {
-            bucket.add(partitionId, gathered);
-            gathered.clear();
         }
     }
 }

@@ -1,8 +1,10 @@
 package io.sierra.storage.backup;
 
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
@@ -12,9 +14,11 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Erasures that later backups of a target know and the one that is restored does not: what was
@@ -23,16 +27,17 @@ import java.util.stream.Collectors;
  * <p>A store that was restored may have gone another way, and may be backed up into the same
  * target. Its orders name versions that are other events in this history, or that nobody has erased
  * in it. So only those backups count that go on from the restored one: they have the last event of
- * each of its partitions.
+ * each of its partitions. Where that one has expired, the last one before it has to do.
  */
 final class LaterErasures {
     private final BackupTarget source;
     private final BackupManifest manifest;
     private final BackupListener listener;
     private final Erasures erasures = new Erasures();
+    private final LaterExpiries expiries = new LaterExpiries();
 
     /** Orders among them, without their segments. */
-    private final Set<Erasure> taken = new HashSet<>();
+    private final Set<Order> taken = new HashSet<>();
 
     /** Sequence of the last event in the restored backup, by partition id. */
     private final Map<Integer, Long> lastSequences = new HashMap<>();
@@ -43,17 +48,28 @@ final class LaterErasures {
     /** Place of an event. */
     private record Place(int partitionId, long sequence) {}
 
+    /**
+     * An order, without its segment.
+     *
+     * @param key of the stream that it trims; null if it does not
+     */
+    private record Order(Erasure erasure, @Nullable PartitionKey key) {}
+
+    /** An event and where it is. */
+    private record Marked(Place place, int segmentNumber, Mark mark) {}
+
     /** Those parts of an event that tell it from others, and that no erasure changes. */
     private record Mark(long idHigh, long idLow, long timestampNanos, long streamVersion) {}
 
     /**
      * Contents of some segments.
      *
-     * @param marks of the events at {@link #lastSequences}, by partition id
+     * @param orders in the order of the files
+     * @param marks of the last events up to {@link #lastSequences}, by partition id
      */
-    private record Found(Map<Place, Erasure> orders, Map<Integer, Mark> marks) {
+    private record Found(Map<Place, Order> orders, Map<Integer, Marked> marks) {
         Found() {
-            this(new HashMap<>(), new HashMap<>());
+            this(new LinkedHashMap<>(), new HashMap<>());
         }
     }
 
@@ -81,28 +97,60 @@ final class LaterErasures {
             listener.ofAnotherHistory(later.id());
             return;
         }
-        for (Erasure order : theirs.orders.values()) {
-            if (taken.add(order)) {
+        for (Order order : theirs.orders.values()) {
+            if (!taken.add(order)) {
+                continue;
+            }
+            if (order.erasure.expiry() != null) {
+                expiries.add(order.erasure, order.key);
+            } else {
                 // Two histories that go on from this one give their orders the same numbers.
-                erasures.add(order.withNumber(taken.size()));
+                erasures.add(order.erasure.withNumber(taken.size()));
             }
         }
     }
 
     /** Whether a backup has all that the restored one has, but for what damage has taken. */
     private boolean goesOn(
-            BackupManifest later, Map<Integer, Mark> theirs, Map<Integer, Mark> ours) {
+            BackupManifest later, Map<Integer, Marked> theirs, Map<Integer, Marked> ours)
+            throws IOException {
         Map<Integer, Long> ends = new HashMap<>();
         later.partitions().forEach(end -> ends.put(end.partitionId(), end.lastSequence()));
         boolean isShorter =
                 lastSequences.entrySet().stream()
                         .anyMatch(last -> ends.getOrDefault(last.getKey(), -1L) < last.getValue());
-        boolean hasOtherEvent =
-                ours.entrySet().stream()
-                        .anyMatch(our ->
-                                !theirs.getOrDefault(our.getKey(), our.getValue())
-                                        .equals(our.getValue()));
-        return !hasOtherEvent && !(isShorter && later.damages().isEmpty());
+        for (Marked their : theirs.values()) {
+            Marked our = ours.get(their.place.partitionId);
+            Mark mark = our != null && our.place.equals(their.place) ? our.mark : ourMarkAt(their);
+            if (mark != null && !mark.equals(their.mark)) {
+                return false;
+            }
+        }
+        return !(isShorter && later.damages().isEmpty());
+    }
+
+    /** Mark of the restored event in the place of another one; null if there is none. */
+    private @Nullable Mark ourMarkAt(Marked their) throws IOException {
+        Place place = their.place;
+        int bucketId = manifest.store().partitioning().bucketOf(place.partitionId);
+        for (SegmentCopy copy : manifest.segments()) {
+            if (copy.bucketId() == bucketId && copy.segmentNumber() == their.segmentNumber) {
+                try (FrameWalk frames = source.walk(copy, idOf(copy))) {
+                    FrameReader frame = frames.frame();
+                    Mark last = null; // a later frame of a replica replaces an earlier one
+                    while (frames.nextValid()) {
+                        if (frame.kind().hasEvents()
+                                && frame.partitionId() == place.partitionId
+                                && frame.firstSequence() <= place.sequence
+                                && place.sequence < frame.endSequence()) {
+                            last = markOf(frame, place.sequence);
+                        }
+                    }
+                    return last;
+                }
+            }
+        }
+        return null;
     }
 
     /** Contents of the segments of a backup that another one does not have. */
@@ -141,23 +189,44 @@ final class LaterErasures {
         return found;
     }
 
-    private void note(FrameReader frame, Found found) {
+    private void note(FrameReader frame, Found found) throws IOException {
         int partitionId = frame.partitionId();
-        Erasure order = Erasure.in(frame);
-        if (order != null) {
-            found.orders.put(new Place(partitionId, frame.firstSequence()), order.inSegment(0));
-        }
         long last = lastSequences.getOrDefault(partitionId, -1L);
-        if (frame.firstSequence() <= last && last < frame.endSequence()) {
-            frame.moveToEvent((int) (last - frame.firstSequence()));
+        boolean isRestored = frame.firstSequence() <= last;
+        Erasure order = Erasure.in(frame);
+        // Given again, the end of an earlier life would end the present one.
+        if (order != null && !(isRestored && order.expiry() != null)) {
+            found.orders.put(
+                    new Place(partitionId, frame.firstSequence()),
+                    new Order(
+                            order.inSegment(0),
+                            order.expiry() instanceof Expiry.Trim ? keyIn(frame) : null));
+        }
+        if (isRestored) {
+            long sequence = Math.min(last, frame.endSequence() - 1);
             found.marks.put(
                     partitionId,
-                    new Mark(
-                            frame.eventIdMostSignificantBits(),
-                            frame.eventIdLeastSignificantBits(),
-                            frame.timestampNanos(),
-                            frame.streamVersion()));
+                    new Marked(
+                            new Place(partitionId, sequence),
+                            frame.segment().segmentNumber(),
+                            markOf(frame, sequence)));
         }
+    }
+
+    private static PartitionKey keyIn(FrameReader order) throws IOException {
+        order.moveToEvent(0);
+        byte[] payload = new byte[order.payloadLengthBytes()];
+        order.copyPayload(payload, 0);
+        return Erasure.keyIn(payload);
+    }
+
+    private static Mark markOf(FrameReader frame, long sequence) {
+        frame.moveToEvent((int) (sequence - frame.firstSequence()));
+        return new Mark(
+                frame.eventIdMostSignificantBits(),
+                frame.eventIdLeastSignificantBits(),
+                frame.timestampNanos(),
+                frame.streamVersion());
     }
 
     private SegmentId idOf(SegmentCopy copy) {
@@ -165,7 +234,12 @@ final class LaterErasures {
                 copy.bucketId(), copy.segmentNumber(), SegmentId.saltOf(manifest.storeId()));
     }
 
-    /** Number of erasures. */
+    /** Those of the orders by which events expire. */
+    LaterExpiries expiries() {
+        return expiries;
+    }
+
+    /** Number of the others. */
     int count() {
         return erasures.count();
     }

@@ -42,6 +42,8 @@ public final class Restore {
     /** Settings of the new store. */
     private MetaFile store;
 
+    private LaterExpiries expiries = new LaterExpiries();
+
     private Restore(
             BackupTarget source,
             BackupManifest manifest,
@@ -103,8 +105,8 @@ public final class Restore {
     /**
      * The same.
      *
-     * @param isAsItWas whether events come back that were erased after the backup, as far as a
-     *     later backup of the same history in the same place tells
+     * @param isAsItWas whether events come back that were erased or have expired after the backup,
+     *     as far as a later backup of the same history in the same place tells
      */
     public static Map<Integer, String> restore(
             BackupTarget source,
@@ -132,8 +134,22 @@ public final class Restore {
         for (int bucketId = 0; bucketId < manifest.store().bucketCount(); bucketId++) {
             damages.putAll(finishBucket(bucketId));
         }
-        store.write(device);
+        if (expiries.isEmpty()) {
+            store.write(device);
+        } else {
+            finishWithExpiries();
+        }
         return damages;
+    }
+
+    private void finishWithExpiries() throws IOException {
+        UnfinishedStore unfinished = new UnfinishedStore(device);
+        store.write(unfinished);
+        int given = expiries.giveIn(unfinished, store);
+        unfinished.finish();
+        if (given > 0) {
+            listener.expired(given);
+        }
     }
 
     private void requireFiles() throws IOException {
@@ -206,6 +222,7 @@ public final class Restore {
     /** Erases what was erased after the backup. */
     private void eraseLater() throws IOException {
         LaterErasures later = new LaterErasures(source, manifest, listener);
+        expiries = later.expiries();
         for (SegmentCopy copy : manifest.segments()) {
             long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
             if (later.applyTo(copy, device, nowNanos)) {

@@ -357,6 +357,13 @@ public final class BucketReader {
         }
     }
 
+    /** See {@link EventReader#expiredRange}. */
+    ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {
+        try (FrameCursor cursor = cursor()) {
+            return ExpiredRange.read(index, cursor, partitionId, first, end);
+        }
+    }
+
     /** Returns where there is more, or {@link ScanRange#NO_MORE}. */
     private static long visit(EventWalk walk, long count, EventVisitor visitor) throws IOException {
         long left = count;

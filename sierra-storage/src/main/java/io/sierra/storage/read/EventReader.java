@@ -173,6 +173,16 @@ public interface EventReader {
     }
 
     /**
+     * Tells what has expired in a range of a partition's sequences, for a copy of its events.
+     *
+     * @param endSequence exclusive; not beyond the watermark
+     */
+    default ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        throw new IOException("what has expired is not known here");
+    }
+
+    /**
      * Lists streams in the order of the bytes of their names.
      *
      * @param count after which the page ends with a whole name, at least 1; it may end before

@@ -124,12 +124,16 @@ public final class StoreReader implements EventReader {
             IntPredicate partitions,
             EventVisitor visitor)
             throws IOException {
-        BucketReader.Wanted wanted =
-                (partitionId, sequence) ->
-                        partitions.test(partitionId) && sequence < watermark(partitionId);
+
         return MappedPages.read(() -> {
             try (FrameCursor cursor = bucket.cursor()) {
-                boolean found = bucket.find(id, hint, wanted, cursor) && !cursor.isExpired();
+                // Another event with this id may be alive.
+                BucketReader.Wanted wanted =
+                        (partitionId, sequence) ->
+                                partitions.test(partitionId)
+                                        && sequence < watermark(partitionId)
+                                        && !cursor.isExpired();
+                boolean found = bucket.find(id, hint, wanted, cursor);
                 if (found) {
                     visitor.onEvent(cursor);
                 }
@@ -297,6 +301,16 @@ public final class StoreReader implements EventReader {
                     partitionKey != null && !cursor.frame().hasPartitionKey(partitionKey);
             return isOfOtherKey ? -1 : version;
         }
+    }
+
+    @Override
+    public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        return unlessDamageIsFound(
+                partitionId,
+                () ->
+                        buckets.of(partitionId)
+                                .expiredRange(partitionId, firstSequence, endSequence));
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -41,6 +42,12 @@ final class CopyContents implements LogWalk.Listener {
 
     @Nullable SegmentHeader header;
     long lastFrameStart;
+
+    /** Time of its last rewrite; 0 if there was none. */
+    long erasedNanos;
+
+    /** Whether events have expired in it. */
+    boolean hasExpired;
 
     /** Whether more may have followed, as the last frame is no durable end. */
     boolean endsWithEntry;
@@ -148,7 +155,9 @@ final class CopyContents implements LogWalk.Listener {
         endsWithEntry = frame.kind().isLogEntry();
         if (frame.kind() == FrameKind.CHECKPOINT) {
             checkpoint = frame.checkpoint();
+            erasedNanos = frame.erasedNanos();
         }
+        hasExpired = hasExpired || hasExpired(frame);
         Long first = wanted.floorKey(start);
         for (Wanted part : wanted.subMap(first == null ? start : first, true, end, true).values()) {
             ByteRange range = part.range;
@@ -173,11 +182,30 @@ final class CopyContents implements LogWalk.Listener {
                         new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
                 if (isLost) {
                     part.lost.add(sequences);
-                } else {
+                } else if (frame.kind() != FrameKind.GONE) {
                     part.add(sequences);
                 }
             }
         }
+    }
+
+    private static boolean hasExpired(FrameReader frame) {
+        boolean isFound = frame.kind() == FrameKind.GONE;
+        if (frame.kind() == FrameKind.ERASED) {
+            frame.rewindEvents();
+            while (!isFound && frame.nextEvent()) {
+                isFound = frame.isExpired();
+            }
+        }
+        return isFound;
+    }
+
+    /** Events in all wanted parts, by partition. */
+    List<Loss> events() {
+        return wanted.values().stream()
+                .flatMap(part -> part.events.stream())
+                .sorted(Comparator.comparingInt(Loss::partitionId))
+                .toList();
     }
 
     /** Whether everything in it is as it was written. */

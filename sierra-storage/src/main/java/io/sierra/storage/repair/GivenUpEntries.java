@@ -55,6 +55,10 @@ final class GivenUpEntries {
         return isComplete;
     }
 
+    boolean isEmpty() {
+        return indexes.isEmpty();
+    }
+
     /** Whether the entry in a frame is among them. */
     boolean contains(FrameReader entry) {
         NavigableMap<Long, Long> lost = indexes.get(entry.partitionId());

@@ -1,5 +1,6 @@
 package io.sierra.storage.repair;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
@@ -219,8 +220,12 @@ final class LossAcceptance implements LogWalk.Listener {
 
     /** Most bytes that frames may have had in a hole. */
     private long longestBytes(Hole hole) {
+        // A gone frame stands for entries whose room lies anywhere behind it.
+        boolean mayBeGone =
+                hole.segment.file.hasSuccessor()
+                        && view.meta().features().contains(Features.EXPIRED);
         long end =
-                hole.range.hasEnd()
+                hole.range.hasEnd() && !mayBeGone
                         ? hole.range.end()
                         : Math.max(view.meta().segmentSizeBytes(), hole.segment.file.lengthBytes());
         return Math.max(end - hole.range.start(), FrameEncoder.lengthOfEmpty());

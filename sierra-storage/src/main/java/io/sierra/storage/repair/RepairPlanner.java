@@ -1,5 +1,6 @@
 package io.sierra.storage.repair;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.check.CheckListener;
 import io.sierra.storage.check.Finding;
@@ -71,7 +72,7 @@ public final class RepairPlanner {
         this.bytesRead = bytesRead;
         this.patched = new PatchedStore(store.device());
         this.view = StoreFiles.of(patched, store.meta());
-        this.patcher = new SegmentPatcher(view, backups, bytesRead, problems::add);
+        this.patcher = new SegmentPatcher(store, view, backups, bytesRead, problems::add);
     }
 
     /** Bytes that {@link #plan} has to read, as far as is known. */
@@ -144,6 +145,11 @@ public final class RepairPlanner {
             }
             if (!patched.patchesOf(path).isEmpty()) {
                 segments.add(new SegmentRepair(segment.id(), patched.patchesOf(path)));
+                if (segment.hasSuccessor() && store.meta().features().contains(Features.EXPIRED)) {
+                    // A check cannot tell: an index may lack events that a copy brings back.
+                    int number = segment.id().segmentNumber();
+                    badIndexes.add(new BadIndex(bucketId, number, number));
+                }
             }
         }
         NavigableSet<Integer> noted = new TreeSet<>(store.damageNotes(bucketId).keySet());

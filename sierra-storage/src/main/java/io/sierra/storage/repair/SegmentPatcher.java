@@ -1,5 +1,6 @@
 package io.sierra.storage.repair;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
@@ -57,9 +58,14 @@ import org.jspecify.annotations.Nullable;
  * knows what followed them. A header is therefore put there whose frame is visibly cut off too,
  * until the loss is accepted. Only zeros after a last frame of which something is left prove that
  * there was nothing more.
+ *
+ * <p>Where events may have expired, a copy replaces more than the damage, see {@link
+ * RewrittenSegment}. One that lacks expired events is used only if the store has all that its
+ * backup has, and so the orders: else these events may be alive here.
  */
 final class SegmentPatcher {
 
+    private final StoreFiles store;
     private final StoreFiles view;
     private final Optional<BackupTarget> backups;
     private final List<BackupManifest> newestFirst;
@@ -74,11 +80,13 @@ final class SegmentPatcher {
      * @param problems is told what is wrong with the backups
      */
     SegmentPatcher(
+            StoreFiles store,
             StoreFiles view,
             Optional<BackupTarget> backups,
             LongConsumer bytesRead,
             Consumer<String> problems)
             throws IOException {
+        this.store = store;
         this.view = view;
         this.backups = backups;
         this.bytesRead = bytesRead;
@@ -110,7 +118,140 @@ final class SegmentPatcher {
 
     /** Patches for all damage of a segment that a backup can repair; later ones lie above. */
     List<Patch> patch(SegmentFile segment) throws IOException {
-        return patch(segment, damagedRanges(segment), LogEnd.of(0, List.of()));
+        List<ByteRange> damaged = damagedRanges(segment);
+        List<Patch> patches =
+                !damaged.isEmpty() && mayBeRewritten(segment)
+                        ? replaceFrames(segment, damaged)
+                        : List.of();
+        return patches.isEmpty() ? patch(segment, damaged, LogEnd.of(0, List.of())) : patches;
+    }
+
+    /** Whether a segment may have other gone frames than its copies. */
+    private boolean mayBeRewritten(SegmentFile segment) {
+        return view.meta().features().contains(Features.EXPIRED)
+                && segment.hasFrames()
+                && segment.dataEnd() != SegmentFile.UNKNOWN_END;
+    }
+
+    /** Patches from the copy that repairs most of such a segment; none if no copy does. */
+    private List<Patch> replaceFrames(SegmentFile segment, List<ByteRange> damaged) {
+        List<SegmentCopy> longestFirst = new ArrayList<>(copiesOf(segment.id()));
+        longestFirst.sort(Comparator.comparingLong(SegmentCopy::lengthBytes).reversed());
+        for (SegmentCopy copy : longestFirst) {
+            List<ByteRange> within =
+                    damaged.stream().filter(range -> range.end() <= copy.lengthBytes()).toList();
+            try {
+                List<Patch> patches =
+                        within.isEmpty() ? List.of() : replaceFrames(segment, within, copy);
+                if (!patches.isEmpty()) {
+                    return patches;
+                }
+            } catch (IOException e) {
+                problems.accept(String.valueOf(e.getMessage()));
+            }
+        }
+        return List.of();
+    }
+
+    private List<Patch> replaceFrames(
+            SegmentFile segment, List<ByteRange> damaged, SegmentCopy copy) throws IOException {
+        BackupTarget target = backups.orElseThrow();
+        SegmentId id = segment.id();
+        CopyContents contents = contentsOf(copy, segment, damaged);
+        SegmentHeader own = headerOf(segment);
+        long lossNanos = Objects.requireNonNull(contents.header).lossAcceptedNanos();
+        if (own == null
+                ? lossNanos != 0 || !givenUpIn(id.bucketId()).isEmpty()
+                : own.lossAcceptedNanos() != lossNanos) {
+            return List.of(); // what was given up has to be sorted out part by part
+        }
+        long end =
+                copy.lengthBytes() == segment.dataEnd()
+                        ? segment.dataEnd()
+                        : damaged.getLast().end();
+        RewrittenSegment both =
+                new RewrittenSegment(
+                        view.walk(segment, _ -> {}),
+                        target.walk(copy, id),
+                        copy.lengthBytes(),
+                        end);
+        require(both.agrees(contents.erasedNanos != 0), copy, "has another log and is not used");
+        List<Patch> restOfRuns = both.restOfRuns(target.walk(copy, id), nextCheckpoint(segment));
+        if (restOfRuns == null) {
+            return List.of();
+        }
+        List<Patch> patches = new ArrayList<>();
+        patches.add(
+                new Patch(
+                        own == null ? 0 : SegmentHeader.LENGTH_BYTES,
+                        Math.max(end, SegmentHeader.LENGTH_BYTES),
+                        both.bytesOf((bytes, offset) -> read(copy, bytes, offset), store.device()),
+                        new Patch.Source.Copy(target.describe(copy)),
+                        contents.events(),
+                        List.of()));
+        patches.addAll(restOfRuns);
+        return patches;
+    }
+
+    /** Reads a copy; fails if it is damaged, ends otherwise, or may lack events that are alive. */
+    private CopyContents contentsOf(SegmentCopy copy, SegmentFile segment, List<ByteRange> ranges)
+            throws IOException {
+        SegmentId id = segment.id();
+        GivenUpEntries givenUp = givenUpIn(id.bucketId());
+        DeviceFile file = backups.orElseThrow().open(copy);
+        CopyContents contents =
+                new CopyContents(
+                        FrameWalk.upTo(new FrameSearch(id, file), copy.lengthBytes()),
+                        file,
+                        view.partitionIds(id.bucketId()),
+                        ranges,
+                        givenUp);
+        boolean isComplete = copy.lengthBytes() == segment.dataEnd();
+        require(contents.isWhole(), copy, "is damaged too and not used");
+        require(
+                !isComplete || contents.endsAt(nextCheckpoint(segment)),
+                copy,
+                "does not end as the next segment says");
+        require(
+                !contents.hasExpired
+                        || contents.erasedNanos == erasedNanosOf(segment)
+                        || isOfOwnPast(copy),
+                copy,
+                "lacks events that have expired by orders which this store may not have, and is not"
+                        + " used");
+        return contents;
+    }
+
+    private long erasedNanosOf(SegmentFile segment) throws IOException {
+        return segment.hasFrames() ? view.erasedNanos(segment.id()) : 0;
+    }
+
+    /** Whether the bucket has all that some backup with this copy has of it. */
+    private boolean isOfOwnPast(SegmentCopy copy) throws IOException {
+        List<SegmentFile> segments = view.segments(copy.bucketId());
+        for (BackupManifest manifest : newestFirst.reversed()) {
+            List<SegmentCopy> ofBucket =
+                    manifest.segments().stream()
+                            .filter(other -> other.bucketId() == copy.bucketId())
+                            .toList();
+            if (ofBucket.contains(copy)
+                    && ofBucket.size() <= segments.size()
+                    && !ofBucket.getLast().file().isEmpty()) {
+                SegmentCopy last = ofBucket.getLast();
+                SegmentFile own = segments.get(last.segmentNumber());
+                if (own.kind() == Kind.MISSING
+                        || (own.hasFrames()
+                                && new RewrittenSegment(
+                                                view.walk(own, _ -> {}),
+                                                backups.orElseThrow().walk(last, own.id()),
+                                                last.lengthBytes(),
+                                                /* end= */ 0)
+                                        .agrees(/* isCopyRewritten= */ false))) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /**
@@ -277,22 +418,11 @@ final class SegmentPatcher {
             SegmentCopy copy, SegmentFile segment, List<ByteRange> ranges, LogEnd before) {
         try {
             BackupTarget target = backups.orElseThrow();
-            SegmentId id = segment.id();
-            GivenUpEntries givenUp = givenUpIn(id.bucketId());
-            DeviceFile file = target.open(copy);
-            CopyContents contents =
-                    new CopyContents(
-                            FrameWalk.upTo(new FrameSearch(id, file), copy.lengthBytes()),
-                            file,
-                            view.partitionIds(id.bucketId()),
-                            ranges,
-                            givenUp);
-            boolean isComplete = copy.lengthBytes() == segment.dataEnd();
-            require(contents.isWhole(), copy, "is damaged too and not used");
+            CopyContents contents = contentsOf(copy, segment, ranges);
             require(
-                    !isComplete || contents.endsAt(nextCheckpoint(segment)),
+                    !mayBeRewritten(segment) || contents.erasedNanos == erasedNanosOf(segment),
                     copy,
-                    "does not end as the next segment says");
+                    "has other gone frames, cannot replace all of them, and is not used");
             require(
                     !isLostNewest(segment) || contents.beginsAt(before),
                     copy,

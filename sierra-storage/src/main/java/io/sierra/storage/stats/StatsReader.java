@@ -125,7 +125,7 @@ public final class StatsReader {
                             events(end.positions()),
                             streamCount,
                             dataBytes(segments, end.fileOffset()),
-                            segments.stream().mapToLong(SegmentFile::lengthBytes).sum(),
+                            fileBytes(segments),
                             indexBytes(segments),
                             store.lengthOf(store.runFiles(bucketId)),
                             store.lengthOf(store.spare(bucketId).stream().toList()),
@@ -185,7 +185,9 @@ public final class StatsReader {
             while (isThere && frame.nextEvent()) {
                 StreamId id = frame.streamId();
                 StreamKey key = StreamKey.of(id, frame.partitionId());
-                if (key.high() == counted.keyHigh() && key.low() == counted.keyLow()) {
+                if (key.high() == counted.keyHigh()
+                        && key.low() == counted.keyLow()
+                        && !frame.isExpired()) {
                     String name = new String(id.utf8(), StandardCharsets.UTF_8);
                     return new StreamStats(name, frame.partitionId(), counted.events());
                 }
@@ -220,6 +222,19 @@ public final class StatsReader {
                         .mapToLong(SegmentFile::dataEnd)
                         .filter(end -> end != SegmentFile.UNKNOWN_END)
                         .sum();
+    }
+
+    /** Counts packed files as the disk has them. */
+    private long fileBytes(List<SegmentFile> segments) throws IOException {
+        long length = 0;
+        for (SegmentFile segment : segments) {
+            if (segment.hasFrames()) {
+                try (DeviceFile file = store.device().openForReading(segment.id().dataFile())) {
+                    length += file.stored().size();
+                }
+            }
+        }
+        return length;
     }
 
     private List<Long> archivedLengths(List<SegmentFile> segments) throws IOException {
