@@ -112,7 +112,7 @@ class Segment:
             return max(durable_ends) > offset
         left = self.data[offset:]
         if not left:
-            return before.kind in (1, 2, 5, 9)
+            return before.kind in (1, 2, 5, 9, 10)
         return any(left) if len(left) < 104 else self.frame_length(offset) > len(left)
 
 
@@ -126,7 +126,7 @@ class Frame:
         self.digest = crc32c(header[12:56], header[72:], body) if self.kind in (1, 2) else None
         if self.kind == 9:
             (self.digest,) = struct.unpack_from("<I", header, 52)
-        if self.kind == 5:
+        if self.kind in (5, 10):
             self.last_log_index, self.end_sequence, self.digest = struct.unpack_from("<QQI", header, 72)
 
     def events(self):
@@ -137,7 +137,7 @@ class Frame:
             for length in (stream, name, metadata, payload):
                 texts.append(self.body[start : start + length])
                 start += length
-            yield {
+            event = {
                 "stream": texts[0].decode(),
                 "name": "$erased" if flags & 1 else texts[1].decode(),
                 "timestamp": nanos // 1_000_000,
@@ -149,6 +149,8 @@ class Frame:
                 "partition_id": self.partition,
                 "partition_sequence": self.first_sequence + i,
             }
+            if not flags & 2:  # else it has expired
+                yield event
             at = start
 
 
@@ -189,7 +191,7 @@ def read_bucket(segments):
     last = {}  # partition -> its last entry
     for segment, end in zip(segments, ends):
         for frame in frames(segment, end):
-            if frame.kind not in (1, 2, 5, 9):
+            if frame.kind not in (1, 2, 5, 9, 10):
                 continue
             before = last.get(frame.partition)
             follows = (before.last_log_index + 1, before.digest) if before else (1, 0)
@@ -202,18 +204,34 @@ def read_bucket(segments):
             yield from frame.events()
 
 
-def without_erased(events):
-    """The events of a bucket as a server shows them: what is ordered to be erased may still be in the files."""
-    events, orders = list(events), {}
+def as_ordered(events):
+    """The events of a bucket as a server shows them: what is ordered to be erased or to expire may still be in the files."""
+    events, orders = list(events), {}  # by partition and stream, which is None for a prefix
     for event in events:
         if event["stream"] == "$erased" and event["partition_key"].startswith("65726173-6564-8000-"):
-            order = json.loads(base64.b64decode(event["payload_base64"]))
-            orders.setdefault((event["partition_id"], order["stream"]), []).append(order)
+            order = json.loads(base64.b64decode(event["payload_base64"])) | {"name": event["name"]}
+            orders.setdefault((event["partition_id"], order.get("stream")), []).append(order)
+            if "snapshots_end" in order:
+                snapshots = {"name": event["name"], "first_sequence": 0, "last_sequence": order["snapshots_end"] - 1}
+                orders.setdefault((event["partition_id"], order["stream"] + "~"), []).append(snapshots)
     for event in events:
-        for order in orders.get((event["partition_id"], event["stream"]), []):
-            if order["first_version"] <= event["stream_version"] <= order["last_version"]:
-                event |= {"name": "$erased", "payload_base64": "", "metadata_base64": ""}
-    return events
+        partition = event["partition_id"]
+        candidates = orders.get((partition, event["stream"]), []) + orders.get((partition, None), [])
+        names = {order["name"] for order in candidates if concerns(order, event)}
+        if not names:
+            yield event
+        elif names == {"StreamErased"}:
+            yield event | {"name": "$erased", "payload_base64": "", "metadata_base64": ""}
+
+
+def concerns(order, event):
+    stream, version = event["stream"], event["stream_version"]
+    if not order["first_sequence"] <= event["partition_sequence"] <= order["last_sequence"]:
+        return False
+    if "prefix" in order:
+        is_excepted = any(stream.startswith(p[:-1]) if p.endswith("*") else stream == p for p in order.get("except", []))
+        return stream.startswith(order["prefix"]) and not stream.startswith("$") and not is_excepted
+    return order.get("first_version", version) <= version <= order.get("last_version", version)
 
 
 def partition_key(stream, features):
@@ -225,7 +243,7 @@ def partition_key(stream, features):
 def main(directory, stream=None):
     meta = json.loads((directory / "meta.json").read_text())
     features = meta.get("features", [])
-    if meta["format_version"] not in (1, 3) or set(features) - {"tags", "erasures"}:
+    if meta["format_version"] not in (1, 3) or set(features) - {"tags", "erasures", "expired"}:
         sys.exit("this store has another format, or features that this program does not know")
     store = uuid.UUID(meta["store_id"])
     buckets = range(meta["bucket_count"])
@@ -236,7 +254,7 @@ def main(directory, stream=None):
     for bucket in buckets:
         partitions = range(bucket, meta["partition_count"], meta["bucket_count"])
         segments = read_segments(store, bucket, directory / f"buckets/{bucket:05}", len(partitions))
-        for event in without_erased(read_bucket(segments)):
+        for event in as_ordered(read_bucket(segments)):
             if not stream or (event["stream"], event["partition_key"]) == (stream, str(key)):
                 print(json.dumps(event, ensure_ascii=False))
 

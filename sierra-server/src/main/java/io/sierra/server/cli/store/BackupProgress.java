@@ -14,6 +14,7 @@ final class BackupProgress implements BackupListener {
     private long readBytes;
     private long damages;
     private int erasures;
+    private int expiries;
 
     /**
      * Prints damage to {@code err}.
@@ -56,6 +57,11 @@ final class BackupProgress implements BackupListener {
     }
 
     @Override
+    public void expired(int orders) {
+        expiries = orders;
+    }
+
+    @Override
     public void ofAnotherHistory(String backupId) {
         progress.clear();
         err.printf(
@@ -68,6 +74,11 @@ final class BackupProgress implements BackupListener {
     /** Number of erasures that were carried out after the restore. */
     int erasures() {
         return erasures;
+    }
+
+    /** Number of orders to expire that were given again after the restore. */
+    int expiries() {
+        return expiries;
     }
 
     /** Prints a note if a backup is not of one instant, which is normal on a busy server. */

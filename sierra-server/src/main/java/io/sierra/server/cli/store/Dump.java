@@ -250,7 +250,7 @@ final class Dump {
         if (frame.kind().isLogEntry()) {
             frame.rewindEvents();
             while (frame.nextEvent()) {
-                if (wanted.isWanted()) {
+                if (wanted.isWanted() && !frame.isExpired()) {
                     printer.event(file, frame);
                 }
             }

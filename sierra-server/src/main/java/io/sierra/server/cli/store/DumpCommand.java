@@ -5,6 +5,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
+import io.sierra.storage.Features;
 import io.sierra.storage.check.StoreFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -105,9 +106,12 @@ final class DumpCommand extends StoreCommand {
         return dump.foundDamage() ? 1 : 0;
     }
 
-    private FramePrinter printerTo(PrintWriter out) throws IOException {
+    private FramePrinter printerTo(PrintWriter out) throws IOException, SettingsException {
         if (forImport) {
-            return new ImportLinePrinter(out);
+            try (StoreFiles store = openStore()) {
+                return new ImportLinePrinter(
+                        out, store.meta().features().contains(Features.EXPIRED));
+            }
         }
         return json ? new JsonFramePrinter(out) : new TextFramePrinter(out);
     }

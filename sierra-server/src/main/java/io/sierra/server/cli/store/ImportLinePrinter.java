@@ -19,8 +19,16 @@ import java.io.PrintWriter;
 final class ImportLinePrinter implements FramePrinter {
     private final PrintWriter out;
     private final JsonGenerator json;
+    private final boolean withVersions;
 
-    ImportLinePrinter(PrintWriter out) throws IOException {
+    /**
+     * Creates a printer.
+     *
+     * @param withVersions whether streams may have gaps: import has to know the versions that
+     *     orders name
+     */
+    ImportLinePrinter(PrintWriter out, boolean withVersions) throws IOException {
+        this.withVersions = withVersions;
         this.out = out;
         this.json = JsonText.FACTORY.createGenerator(out);
         json.setRootValueSeparator(null);
@@ -36,6 +44,9 @@ final class ImportLinePrinter implements FramePrinter {
         writeData(json, "metadata", metadata(frame));
         json.writeStringField("event_id", eventId(frame).toString());
         json.writeStringField("partition_key", partitionKey(frame).toString());
+        if (withVersions) {
+            json.writeNumberField("stream_version", frame.streamVersion());
+        }
         json.writeEndObject();
         json.flush();
         out.println();

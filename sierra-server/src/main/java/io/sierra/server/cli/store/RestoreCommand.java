@@ -45,8 +45,9 @@ final class RestoreCommand extends StoreCommand {
     @Option(
             names = "--as-it-was",
             description =
-                    "Bring back events that were erased after the backup, too. Without it, what a"
-                            + " later backup in TARGET knows to be erased is left out.")
+                    "Bring back events that were erased or have expired after the backup, too."
+                            + " Without it, what a later backup in TARGET knows to be gone is left"
+                            + " out.")
     private boolean isAsItWas;
 
     RestoreCommand(Host host) {
@@ -78,6 +79,11 @@ final class RestoreCommand extends StoreCommand {
                     out.printf(
                             "carried out %d orders to erase events that came after this backup%n",
                             progress.erasures());
+                }
+                if (progress.expiries() > 0) {
+                    out.printf(
+                            "gave %d orders again by which events have expired after this backup%n",
+                            progress.expiries());
                 }
                 out.printf(
                         "restored backup %s to %s: %,d events, %,d bytes in %.1f s%n",

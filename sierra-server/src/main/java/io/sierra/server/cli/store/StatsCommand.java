@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
+import io.sierra.storage.Features;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.stats.StatsReader;
 import io.sierra.storage.stats.StoreStats;
@@ -86,6 +87,11 @@ final class StatsCommand extends StoreCommand {
                 sum(stats, BucketStats::streams),
                 sum(stats, BucketStats::segments),
                 stats.store().segmentSizeBytes());
+        if (stats.store().features().contains(Features.EXPIRED)) {
+            out.println(
+                    "events, streams and data bytes include what has expired; ECOUNT and verify"
+                            + " count what is left");
+        }
         if (sum(stats, BucketStats::archivedSegments) > 0) {
             out.printf(
                     "%,d of the segments, %,d bytes, are in the archive%n",

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,7 @@ final class Batch {
     }
 
     private final BiConsumer<Item, String> onRefused;
+    private final ObjLongConsumer<EventLine> onStored;
     private List<Item> waiting;
     private @Nullable Map<StreamKey, Long> versionsBefore;
     private long added;
@@ -71,6 +73,19 @@ final class Batch {
      * @param onRefused receives events that the server will never accept, and the reason
      */
     Batch(List<Item> items, BiConsumer<Item, String> onRefused) {
+        this(items, onRefused, (_, _) -> {});
+    }
+
+    /**
+     * The same.
+     *
+     * @param onStored receives events that the server has, and their versions there
+     */
+    Batch(
+            List<Item> items,
+            BiConsumer<Item, String> onRefused,
+            ObjLongConsumer<EventLine> onStored) {
+        this.onStored = onStored;
         this.waiting = items;
         this.onRefused = onRefused;
     }
@@ -194,6 +209,7 @@ final class Batch {
                 event.number("partition_sequence") + 1,
                 Math::max);
         long version = event.number("stream_version");
+        onStored.accept(item.event(), version);
         long before =
                 Objects.requireNonNull(
                         Objects.requireNonNull(versionsBefore).get(StreamKey.of(item)));

@@ -4,29 +4,48 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.server.groups.PositionStreams;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lines that order to erase events. The server alone stores such events, so each becomes an {@code
- * EERASE}. They are carried out last, when all events are there.
+ * EERASE}. They are carried out last, when all events are there and have their new versions.
+ *
+ * <p>Orders to expire are never carried out: an export has only the events that were left, and
+ * these may have the versions now that such an order names.
  */
 final class EraseOrders {
-    /** A line and its command. */
-    private record Order(Batch.Item item, List<Object> command) {}
+    private static final Set<String> NAMES_OF_EXPIRY =
+            Set.of(Expiry.Trim.EVENT_NAME, Expiry.Prefix.EVENT_NAME);
+
+    /** A line, and the versions of a stream that it names. */
+    private record Order(
+            Batch.Item item, String stream, @Nullable UUID key, NewVersions.Range versions) {}
 
     private final List<Order> orders = new ArrayList<>();
+    private final NewVersions newVersions = new NewVersions();
 
     /** Whether a line is such an order. */
     static boolean isOrder(EventLine event) {
-        return event.name().equals(Erasure.EVENT_NAME)
-                && Arrays.equals(
-                        event.stream().getBytes(StandardCharsets.UTF_8), Erasure.STREAM.utf8());
+        return event.name().equals(Erasure.EVENT_NAME) && isAmongOrders(event);
+    }
+
+    /** Whether a line has ordered events to expire. */
+    static boolean isOfExpiry(EventLine event) {
+        return NAMES_OF_EXPIRY.contains(event.name()) && isAmongOrders(event);
+    }
+
+    private static boolean isAmongOrders(EventLine event) {
+        return Arrays.equals(
+                event.stream().getBytes(StandardCharsets.UTF_8), Erasure.STREAM.utf8());
     }
 
     /**
@@ -37,16 +56,19 @@ final class EraseOrders {
     void add(EventFile.Place place, EventLine event, TaggedStreams streams)
             throws BadLineException {
         Erasure erasure = Erasure.parse(0, 0, 0, 0, event.payload());
-        if (erasure == null) {
+        if (erasure == null || erasure.expiry() != null) {
             throw new BadLineException("the payload does not tell what to erase");
         }
         String stream = erasure.streamId().toString();
         UUID key = streams.moved(stream, keyIn(event.payload()));
-        List<Object> command = new ArrayList<>(List.of("EERASE", stream));
-        command.addAll(List.of(erasure.firstVersion(), erasure.lastVersion()));
-        Batch.addOption(command, "PARTITION_KEY", key);
-        Batch.addOption(command, "EVENT_ID", event.eventId());
-        orders.add(new Order(new Batch.Item(place, event), command));
+        NewVersions.Range versions =
+                new NewVersions.Range(erasure.firstVersion(), erasure.lastVersion());
+        orders.add(new Order(new Batch.Item(place, event), stream, key, versions));
+    }
+
+    /** Notes the version that a line's event has in the store. */
+    void onStored(EventLine line, long version) {
+        newVersions.note(line, version);
     }
 
     private static UUID keyIn(byte[] payload) throws BadLineException {
@@ -68,15 +90,33 @@ final class EraseOrders {
             throws IOException {
         long events = 0;
         for (Order order : orders) {
-            RespValue reply = answer(order.command(), link, patience);
-            if (!(reply instanceof RespValue.Failed refusal)) {
-                events += reply.asDictionary().number("events");
-            } else if (!refusal.message()
-                    .contains(PositionStreams.STAYS)) { // older ones are not here
-                onRefused.accept(order.item(), refusal.message());
+            for (List<Object> command : commandsOf(order)) {
+                RespValue reply = answer(command, link, patience);
+                if (!(reply instanceof RespValue.Failed refusal)) {
+                    events += reply.asDictionary().number("events");
+                } else if (!refusal.message()
+                        .contains(PositionStreams.STAYS)) { // older ones are not here
+                    onRefused.accept(order.item(), refusal.message());
+                }
             }
         }
         return events;
+    }
+
+    private List<List<Object>> commandsOf(Order order) {
+        List<List<Object>> commands = new ArrayList<>();
+        for (NewVersions.Range range :
+                newVersions.of(order.stream(), order.key(), order.versions())) {
+            List<Object> command =
+                    new ArrayList<>(List.of("EERASE", order.stream(), range.first(), range.last()));
+            Batch.addOption(command, "PARTITION_KEY", order.key());
+            Batch.addOption(
+                    command,
+                    "EVENT_ID",
+                    commands.isEmpty() ? order.item().event().eventId() : null);
+            commands.add(command);
+        }
+        return commands;
     }
 
     private static RespValue answer(List<Object> command, ServerLink link, Patience patience)

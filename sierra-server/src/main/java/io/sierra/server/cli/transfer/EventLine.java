@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param timestampMillis since the Unix epoch; null to let the server decide
  * @param payload as stored, may be empty
  * @param metadata as stored, may be empty
+ * @param streamVersion before the export; -1 if the line does not tell
  * @param partitionId where it was before the export; -1 if the line does not tell
  * @param partitionSequence 0 if the line does not tell
  */
@@ -23,6 +24,7 @@ record EventLine(
         @Nullable Long timestampMillis,
         byte[] payload,
         byte[] metadata,
+        long streamVersion,
         int partitionId,
         long partitionSequence) {
     /** Whether its contents were erased before the export. */
@@ -40,6 +42,7 @@ record EventLine(
                 timestampMillis,
                 payload,
                 metadata,
+                streamVersion,
                 partitionId,
                 partitionSequence);
     }
@@ -54,6 +57,7 @@ record EventLine(
                 /* timestampMillis= */ null,
                 newPayload,
                 newMetadata,
+                /* streamVersion= */ -1,
                 partitionId,
                 partitionSequence);
     }

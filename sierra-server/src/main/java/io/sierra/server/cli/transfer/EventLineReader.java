@@ -71,6 +71,7 @@ final class EventLineReader {
     private @Nullable String timestamp;
     private byte[] payload = NOTHING;
     private byte[] metadata = NOTHING;
+    private long streamVersion = -1;
     private long partitionId = -1;
     private long partitionSequence;
 
@@ -154,6 +155,7 @@ final class EventLineReader {
             case "metadata" -> metadata = data(field);
             case "payload_base64" -> payload = base64(field);
             case "metadata_base64" -> metadata = base64(field);
+            case "stream_version" -> streamVersion = place(streamVersion);
             case "partition_id" -> partitionId = place(partitionId);
             case "partition_sequence" -> partitionSequence = place(partitionSequence);
             default -> {
@@ -187,6 +189,7 @@ final class EventLineReader {
                 timestampMillis(),
                 payload,
                 metadata,
+                streamVersion,
                 (int) partitionId,
                 partitionSequence);
     }

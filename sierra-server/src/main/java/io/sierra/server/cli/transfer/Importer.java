@@ -42,6 +42,8 @@ final class Importer {
     private long ofUsers;
     private long ofRules;
     private long ordersLeftOut;
+    private long expiriesLeftOut;
+    private long renumbered;
     private long strays;
     private long added;
     private long alreadyThere;
@@ -121,6 +123,16 @@ final class Importer {
                 tell(
                         "%,d lines StreamErased, which erase events, were left out; --erase takes them"
                                 .formatted(ordersLeftOut));
+            }
+            if (expiriesLeftOut > 0) {
+                tell(
+                        "%,d lines StreamTrimmed and PrefixExpired were left out: they name versions and sequences of the old store"
+                                .formatted(expiriesLeftOut));
+            }
+            if (renumbered > 0) {
+                tell(
+                        "%,d events have lower versions than in the file, which lacks earlier ones: snapshots and whatever else names their versions do not fit this store"
+                                .formatted(renumbered));
             }
             if (strays > 0) {
                 tell(
@@ -210,6 +222,10 @@ final class Importer {
         if (positions.takes(file.place(), event)) {
             return;
         }
+        if (EraseOrders.isOfExpiry(event)) {
+            expiriesLeftOut++;
+            return;
+        }
         if (EraseOrders.isOrder(event)) {
             if (options.erases()) {
                 eraseOrders.add(file.place(), event, taggedStreams);
@@ -262,7 +278,7 @@ final class Importer {
     }
 
     private void send(List<Batch.Item> items) throws IOException {
-        Batch batch = new Batch(items, this::onRefused);
+        Batch batch = new Batch(items, this::onRefused, this::onStored);
         try {
             sendAll(batch);
         } finally {
@@ -280,6 +296,13 @@ final class Importer {
             } else {
                 waiting.pause(batch.lastRefusal());
             }
+        }
+    }
+
+    private void onStored(EventLine line, long version) {
+        renumbered += version < line.streamVersion() ? 1 : 0;
+        if (options.erases()) {
+            eraseOrders.onStored(line, version);
         }
     }
 

@@ -10,6 +10,9 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.EventBackup;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** All events of a running server, or of its cluster, for a backup. */
 public final class RemoteStore implements EventBackup.Source, AutoCloseable {
@@ -107,6 +111,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             throws IOException {
         long next = first;
         long lastNewsNanos = System.nanoTime();
+        boolean hasAll = false;
         while (next < end) {
             Object[] command = {
                 "EPSCAN", "" + partitionId, "" + next, "" + (end - 1), "COUNT", "" + PAGE_EVENTS
@@ -120,12 +125,84 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             }
             if (!events.isEmpty()) {
                 lastNewsNanos = System.nanoTime();
+            } else if (hasAll) {
+                return; // the rest has expired
+            } else if (reaches(partitionId, end)) {
+                hasAll = true;
             } else if (System.nanoTime() - lastNewsNanos > PATIENCE.toNanos()) {
                 throw new IOException(
                         "the server does not show event %d of partition %d, which is confirmed"
                                 .formatted(next, partitionId));
             } else {
                 ServerLink.pause(PAUSE_MILLIS);
+            }
+        }
+    }
+
+    /** Whether the node shows a partition up to an exclusive end. */
+    private boolean reaches(int partitionId, long end) throws IOException {
+        ExpiredRange last = gone(partitionId, end - 1, end);
+        return last != null && last.endSequence() == end;
+    }
+
+    @Override
+    public @Nullable ExpiredRange gone(int partitionId, long first, long end) throws IOException {
+        RespValue reply =
+                link.ask(client -> {
+                    RespValue answer =
+                            client.call("ECUT", "GONE", "" + partitionId, "" + first, "" + end);
+                    boolean isOlder =
+                            answer instanceof RespValue.Failed refusal
+                                    && refusal.message().contains("syntax error");
+                    return isOlder ? answer : answer.asDictionary();
+                });
+        if (!(reply instanceof RespValue.Dictionary answer)) {
+            return null;
+        }
+        List<ExpiredRange.LastVersion> versions = new ArrayList<>();
+        for (RespValue element : elements(answer, "last_versions")) {
+            RespValue.Dictionary last = element.asDictionary();
+            UUID key = uuid(last, "stream_hash");
+            versions.add(
+                    new ExpiredRange.LastVersion(
+                            last.number("sequence"),
+                            new StreamKey(
+                                    key.getMostSignificantBits(), key.getLeastSignificantBits()),
+                            last.number("version")));
+        }
+        return new ExpiredRange(answer.number("end"), answer.number("lost"), versions);
+    }
+
+    @Override
+    public void readOrders(int partitionId, long first, EventBackup.Receiver receiver)
+            throws IOException {
+        String from = "+";
+        while (true) {
+            Object[] command = {
+                "ESCAN",
+                Erasure.STREAM.toString(),
+                from,
+                "-",
+                "PARTITION_KEY",
+                Erasure.keyOf(partitionId).toString(),
+                "COUNT",
+                "" + PAGE_EVENTS
+            };
+            List<RespValue> events =
+                    elements(link.ask(client -> client.call(command)).asDictionary(), "events");
+            if (events.isEmpty()) {
+                return;
+            }
+            for (RespValue element : events) {
+                EventBackup.Event order = event(element.asDictionary());
+                if (order.sequence() < first) {
+                    return;
+                }
+                receiver.receive(order);
+                if (order.streamVersion() == 0) {
+                    return;
+                }
+                from = "" + (order.streamVersion() - 1);
             }
         }
     }

@@ -25,7 +25,7 @@ final class StrayLines {
             return true;
         }
         if (stream.equals(OwnStreams.ERASED)) {
-            return !EraseOrders.isOrder(line);
+            return !EraseOrders.isOrder(line) && !EraseOrders.isOfExpiry(line);
         }
         return OwnStreams.isOfGroup(stream)
                 && PositionStreams.hasPositions(line.stream(), line.name())

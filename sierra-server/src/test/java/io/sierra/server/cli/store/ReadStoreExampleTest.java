@@ -117,6 +117,24 @@ final class ReadStoreExampleTest {
         }
     }
 
+    @Test
+    void expiredEvents_areLeftOut_beforeAndAfterTheyLeaveTheFiles() throws Exception {
+        small.expire();
+        List<String> left;
+        try (EventStore store = small.open()) {
+            left = stored(store);
+        }
+        assertThat(left)
+                .anyMatch(line -> line.contains("stream-1"))
+                .noneMatch(line -> line.contains("stream-0"));
+        assertThat(printed()).isEqualTo(left);
+
+        small.carryOutOrders();
+
+        assertThat(Files.readString(segment(0), StandardCharsets.ISO_8859_1)).startsWith("EVTP");
+        assertThat(printed()).isEqualTo(left);
+    }
+
     @ParameterizedTest(name = "a file of {0} bytes")
     @ValueSource(ints = {-1, 0, 63, 5_000})
     void whatACrashDuringARollOverLeaves_isPassedOver(int lengthBytes) throws Exception {

@@ -2,9 +2,13 @@ package io.sierra.server.cli.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,6 +121,67 @@ final class ErasedEventsTest {
         Path again = directory.resolve("again.jsonl");
         run("export", again, "--name", "StreamErased");
         assertThat(Files.readAllLines(again)).as("once, however often").hasSize(2);
+    }
+
+    /** Versions 0 to 4 had expired before the export; 1, 2, 4 and 5 had been erased. */
+    @Test
+    void ordersOfAStreamWithExpiredEvents_takeNoEventThatHasTheirVersionsNow() throws IOException {
+        String key = StreamId.of("größe").defaultPartitionKey().toString();
+        String order =
+                "{'stream':'$erased','name':'%s','payload':{'stream':'größe','partition_key':'%s',"
+                    + "'first_version':%d,'last_version':%d,'first_sequence':0,'last_sequence':9%s}}";
+        List<String> lines = new ArrayList<>();
+        IntStream.range(5, 9)
+                .forEach(version ->
+                        lines.add(
+                                "{'stream':'größe','name':'Named','payload':'Ann%d','partition_key':'%s','stream_version':%1$d}"
+                                        .formatted(version, key)));
+        lines.add(order.formatted("StreamErased", key, 1, 2, ""));
+        lines.add(order.formatted("StreamTrimmed", key, 0, 4, ",'all':false"));
+        lines.add(order.formatted("StreamErased", key, 4, 5, ""));
+        lines.add(
+                "{'stream':'$erased','name':'PrefixExpired','payload':{'prefix':'g','except':[],'first_sequence':0,'last_sequence':9}}");
+        Path file = directory.resolve("trimmed.jsonl");
+        Files.write(file, lines.stream().map(line -> line.replace('\'', '"')).toList());
+
+        CommandRun run = run("import", file, "--erase");
+
+        assertThat(run.out()).contains("4 new, 0 already there, 0 failed, 1 erased");
+        assertThat(run.err())
+                .contains(
+                        "2 lines StreamTrimmed and PrefixExpired were left out",
+                        "4 events have lower versions")
+                .doesNotContain("clients had appended");
+        assertThat(ask("ESCAN", "größe", "-", "+"))
+                .contains("Ann6", "Ann7", "Ann8")
+                .doesNotContain("Ann5");
+    }
+
+    @Test
+    void backupThroughAServer_lacksExpiredEvents_andKeepsTheLastVersion() throws IOException {
+        store();
+        ask("ETRIM", STREAM, "ALL");
+        Path target = directory.resolve("target");
+        run("backup", target);
+        ask("EAPPEND", STREAM, "Named");
+        ask("ETRIM", STREAM, "BEFORE", "6");
+        run("backup", target);
+
+        assertThat(CommandRun.of(directory, "restore", "target", "--dir", "new").err()).isEmpty();
+        Path restored = directory.resolve("new");
+        MetaFile meta = EventStore.meta(restored).orElseThrow();
+        StoreOptions options =
+                StoreOptions.defaults()
+                        .withPartitioning(meta.partitionCount(), meta.bucketCount())
+                        .withSegmentSizeBytes(meta.segmentSizeBytes());
+        try (EventStore store = EventStore.open(restored, options)) {
+            StreamId stream = StreamId.of(STREAM);
+            assertThat(store.scanStream(stream, 0, Long.MAX_VALUE, 0, _ -> true)).isFalse();
+            assertThat(store.streamVersion(stream)).isEqualTo(5);
+            assertThat(store.reader().lifeStart(stream, store.partitionKeyOf(stream))).isEqualTo(5);
+        }
+        assertThat(ask("ECUT", "GONE", "x", "0", "1"))
+                .contains("partition must be a number from 0");
     }
 
     @Test
