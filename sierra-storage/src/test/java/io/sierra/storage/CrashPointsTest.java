@@ -96,6 +96,17 @@ final class CrashPointsTest {
         }
     }
 
+    /** An order to expire. */
+    private interface Order {
+        void give(StoreWithOrders store) throws IOException;
+    }
+
+    private static final List<Order> ORDERS =
+            List.of(
+                    store -> store.trim(StoreWithOrders.TRIMMED, 9),
+                    store -> store.trimAll(StoreWithOrders.ENDED),
+                    store -> store.expire("telemetry-"));
+
     /** Delicate steps. */
     private interface Scene {
         void play(Life life) throws IOException;
@@ -201,6 +212,74 @@ final class CrashPointsTest {
                     started.append("next");
                     started.settle();
                 });
+    }
+
+    /** Orders of all kinds are given, and the segments written again. */
+    @Test
+    void eventsExpire() throws IOException {
+        MemoryDevice prepared = new MemoryDevice();
+        try (StoreWithOrders store = new StoreWithOrders(prepared)) {
+            store.fill(6);
+        }
+        List<StoreWithOrders.State> states = new ArrayList<>();
+        FaultyDevice whole = new FaultyDevice(prepared.copy());
+        try (StoreWithOrders store = new StoreWithOrders(whole)) {
+            states.add(store.state());
+            for (Order order : ORDERS) {
+                order.give(store);
+                states.add(store.state());
+            }
+            store.carryOut();
+        }
+        assertThat(states).doesNotHaveDuplicates();
+        int[] points = whole.faults().crashPoints();
+        assertThat(points).hasSizeGreaterThan(30);
+
+        for (int operations : points) {
+            for (End end : End.values()) {
+                MemoryDevice disk = prepared.copy();
+                int given = expireUntilCrash(disk, operations);
+                // The order that was under way may be there.
+                checkAfterExpiry(
+                        end.of(disk, operations),
+                        states.subList(given, Math.min(given + 2, states.size())),
+                        "after %d operations, %s".formatted(operations, end));
+            }
+        }
+    }
+
+    /** Returns the number of orders that were acknowledged. */
+    private static int expireUntilCrash(MemoryDevice disk, int operations) {
+        FaultyDevice device = new FaultyDevice(disk);
+        device.faults().crashAfter(operations);
+        int given = 0;
+        try (StoreWithOrders store = new StoreWithOrders(device)) {
+            for (; given < ORDERS.size(); given++) {
+                ORDERS.get(given).give(store);
+            }
+            store.letTimePass();
+        } catch (IOException _) {
+            // the life is over
+        }
+        return given;
+    }
+
+    private static void checkAfterExpiry(
+            MemoryDevice disk, List<StoreWithOrders.State> possible, String when)
+            throws IOException {
+        StoreWithOrders.State state;
+        try (StoreWithOrders next = new StoreWithOrders(disk)) {
+            state = next.state();
+            assertThat(state).as(when).isIn(possible);
+            next.carryOut();
+            assertThat(next.state()).as(when).isEqualTo(state);
+        }
+        IndexMischief.deleteAll(disk);
+        try (StoreWithOrders again = new StoreWithOrders(disk)) {
+            assertThat(again.state()).as("%s, with new indexes", when).isEqualTo(state);
+            again.append(StoreWithOrders.RULED);
+            assertThat(again.versions(StoreWithOrders.RULED)).as(when).endsWith(6L);
+        }
     }
 
     private static SegmentId lastSegment(MemoryDevice disk) throws IOException {

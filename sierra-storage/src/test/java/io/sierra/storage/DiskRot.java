@@ -122,7 +122,11 @@ final class DiskRot {
         }
         boolean isEntry = frame.kind().hasEvents();
         Set<Integer> concerned = new HashSet<>();
-        if (frame.kind() == FrameKind.CHECKPOINT) {
+        if (frame.kind() == FrameKind.GONE) {
+            concerned.add(frame.partitionId());
+        }
+        // An older index may lead to a filler.
+        if (frame.kind() == FrameKind.CHECKPOINT || frame.kind() == FrameKind.FILLER) {
             concerned.addAll(partitionsOf(segment));
         } else if (mayBeOpen && (inHeader || !isEntry)) {
             concerned.addAll(partitionsOf(segment));

@@ -82,7 +82,7 @@ final class EventBackupTest {
         return buffer.array();
     }
 
-    private static EventBackup.Event copyOf(EventView event) {
+    static EventBackup.Event copyOf(EventView event) {
         EventId id =
                 new EventId(
                         event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits());

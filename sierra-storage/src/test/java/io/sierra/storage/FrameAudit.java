@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -15,8 +16,9 @@ import java.util.Map;
 
 /**
  * Compares the frames in the segments with a {@link StoreModel}: each acknowledged transaction is
- * there exactly once and in order, and no other. Indexes cannot hide anything here. The store must
- * have just been opened. Partitions that corruption concerns are left out.
+ * there exactly once and in order, and no other. Gone frames and marks stand only for events that
+ * have expired. Indexes cannot hide anything here. The store must have just been opened. Partitions
+ * that corruption concerns are left out.
  */
 final class FrameAudit {
     private final SegmentFrames frames;
@@ -47,8 +49,26 @@ final class FrameAudit {
         }
         List<StoredEvent> events =
                 found.computeIfAbsent(frame.partitionId(), _ -> new ArrayList<>());
+        int partitionId = frame.partitionId();
+        if (frame.kind() == FrameKind.GONE && !model.isConcerned(partitionId)) {
+            for (long sequence = frame.firstSequence();
+                    sequence < frame.endSequence();
+                    sequence++) {
+                requireExpired(partitionId, sequence);
+                events.add(model.eventsIn(partitionId).get((int) sequence).withoutContent());
+            }
+        }
         while (frame.nextEvent()) {
+            if (frame.isExpired() && !model.isConcerned(partitionId)) {
+                requireExpired(partitionId, frame.partitionSequence());
+            }
             events.add(eventAt(frame));
+        }
+    }
+
+    private void requireExpired(int partitionId, long sequence) {
+        if (!model.isExpired(partitionId, sequence)) {
+            fail("sequence %d of partition %d is gone without an order", sequence, partitionId);
         }
     }
 

@@ -22,7 +22,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,9 @@ final class ModelComparison {
     private final EventStore store;
     private final StoreModel model;
     private final RandomGenerator random;
+
+    /** Whether all expired events have left the files. */
+    private boolean isCarriedOut;
 
     ModelComparison(EventStore store, StoreModel model, RandomGenerator random) {
         this.store = store;
@@ -76,6 +81,12 @@ final class ModelComparison {
         return survivors;
     }
 
+    /** Checks all when no order waits: then counts by name are exact, too. */
+    void checkCarriedOut() throws IOException {
+        isCarriedOut = true;
+        checkAll();
+    }
+
     /** Checks that all reads give exactly what was acknowledged. */
     void checkAll() throws IOException {
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
@@ -101,7 +112,7 @@ final class ModelComparison {
         for (int id = 0; id < count; id++) {
             if (damageOf(id) == null && !model.isConcerned(id)) {
                 ends[id] = store.reader().watermark(id);
-                model.eventsIn(id)
+                model.liveOf(model.eventsIn(id))
                         .forEach(event -> expected.put(nameOf(event), event.streamVersion()));
             }
         }
@@ -125,14 +136,23 @@ final class ModelComparison {
     private void checkCounts(long[] ends, long streams) throws IOException {
         long events = 0;
         for (int id = 0; id < ends.length; id++) {
-            events += ends[id] == 0 ? 0 : model.eventsIn(id).size();
+            events += ends[id] == 0 ? 0 : model.liveOf(model.eventsIn(id)).size();
         }
-        EventCounts counts = store.reader().countEvents(new byte[0], EventGrouping.NAME, ends);
+        boolean isExact =
+                isCarriedOut || IntStream.range(0, ends.length).noneMatch(model::hasExpired);
+        EventCounts counts =
+                store.reader()
+                        .countEvents(
+                                new byte[0],
+                                isExact ? EventGrouping.NAME : EventGrouping.NONE,
+                                ends);
         assertThat(counts.streams()).as("counted streams").isEqualTo(streams);
         assertThat(counts.events()).as("counted events").isEqualTo(events);
-        assertThat(counts.groups().values().stream().mapToLong(Long::longValue).sum())
-                .as("events counted by name")
-                .isEqualTo(events);
+        if (isExact) {
+            assertThat(counts.groups().values().stream().mapToLong(Long::longValue).sum())
+                    .as("events counted by name")
+                    .isEqualTo(events);
+        }
     }
 
     private static String nameOf(StoredEvent event) {
@@ -162,9 +182,10 @@ final class ModelComparison {
     private void checkHealthy(int partitionId) throws IOException {
         List<StoredEvent> expected = model.eventsIn(partitionId);
         List<StoredEvent> found = scan(partitionId);
-        requireEqual(found, expected, "partition " + partitionId);
+        requireEqual(found, model.liveOf(expected), "partition " + partitionId);
         checkRange(
                 expected,
+                StoredEvent::partitionSequence,
                 (first, last, count, part) ->
                         store.scanPartition(partitionId, first, last, count, into(part)),
                 (range, count, part) -> store.scanPartition(partitionId, range, count, into(part)));
@@ -193,13 +214,23 @@ final class ModelComparison {
         }
         List<StoredEvent> found = new ArrayList<>();
         try {
-            if (!store.get(event.id(), into(found))) {
+            if (!store.get(event.id(), into(found)) && !model.isExpired(event)) {
                 fail("there is no event " + event);
             }
         } catch (IOException e) {
-            if (!model.isInConcerned(event.id())) {
+            if (model.isExpired(event)) {
+                noteLosses(); // an id that is not found may be in any partition
+            }
+            if (!model.isInConcerned(event.id()) && !(model.isExpired(event) && model.hasLost())) {
                 throw e;
             }
+            return;
+        }
+        if (model.isExpired(event)) { // its id may have been given again
+            assertThat(found)
+                    .as("look-up of the expired %s", event)
+                    .noneMatch(other ->
+                            other.partitionId() == event.partitionId() && model.isExpired(other));
             return;
         }
         StoredEvent first = found.getFirst();
@@ -218,7 +249,8 @@ final class ModelComparison {
 
     private void checkStream(List<StoredEvent> expected) throws IOException {
         StreamId streamId = StreamId.of(expected.getFirst().streamId());
-        PartitionKey key = expected.getFirst().partitionKey();
+        PartitionKey key = expected.getLast().partitionKey();
+        List<StoredEvent> live = model.liveOf(expected);
         EventReader reader = store.reader();
         long watermark = reader.watermark(expected.getFirst().partitionId());
         for (int version = 0; version < expected.size(); version++) {
@@ -231,17 +263,28 @@ final class ModelComparison {
                 reader.scanStream(
                         streamId, key, 0, Long.MAX_VALUE, 1 << 20, watermark, into(found));
         assertThat(more).isFalse();
-        requireEqual(found, expected, "stream " + streamId);
-        assertThat(reader.streamVersion(streamId, key, watermark)).isEqualTo(expected.size() - 1);
+        requireEqual(found, live, "stream " + streamId);
+        assertThat(reader.streamVersion(streamId, key, watermark))
+                .as("head of %s", streamId)
+                .isEqualTo(expected.size() - 1);
+        int partitionId = expected.getFirst().partitionId();
+        if (model.hasExpired(partitionId)) {
+            assertThat(reader.lifeStart(streamId, key))
+                    .as("life of %s", streamId)
+                    .isEqualTo(model.lifeStartOf(partitionId, streamId));
+        }
         checkRange(
                 expected,
+                StoredEvent::streamVersion,
                 (first, last, count, part) ->
                         reader.scanStream(streamId, key, first, last, count, watermark, into(part)),
                 (range, count, part) ->
                         reader.scanStream(streamId, key, range, count, watermark, into(part)));
         PartitionKey otherKey =
                 new PartitionKey(~key.mostSignificantBits(), key.leastSignificantBits());
-        assertThat(reader.streamVersion(streamId, otherKey, watermark)).isEqualTo(-1);
+        // The key goes with the last frame.
+        assertThat(reader.streamVersion(streamId, otherKey, watermark))
+                .isIn(-1L, live.isEmpty() ? expected.size() - 1L : -1L);
         assertThat(reader.scanStream(streamId, otherKey, 0, 9, 9, watermark, _ -> true)).isFalse();
         ScanRange backwards = new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true);
         assertThat(reader.scanStream(streamId, otherKey, backwards, 9, watermark, _ -> fail()))
@@ -257,7 +300,11 @@ final class ModelComparison {
     }
 
     /** Checks a random range: its events, the limit, and whether there are more. */
-    private void checkRange(List<StoredEvent> all, Scan scan, RangeScan rangeScan)
+    private void checkRange(
+            List<StoredEvent> all,
+            ToLongFunction<StoredEvent> number,
+            Scan scan,
+            RangeScan rangeScan)
             throws IOException {
         int first = random.nextInt(all.size() + 2);
         int last = first - 1 + random.nextInt(all.size() + 3);
@@ -265,6 +312,17 @@ final class ModelComparison {
         int start = Math.min(first, all.size());
         int end = Math.clamp(last + 1L, start, all.size());
         List<StoredEvent> inRange = all.subList(start, end);
+        if (all.stream().anyMatch(model::isExpired)) {
+            for (boolean isBackwards : new boolean[] {false, true}) {
+                checkRangeWithGaps(
+                        model.liveOf(inRange),
+                        number,
+                        new ScanRange(first, last, isBackwards),
+                        count,
+                        rangeScan);
+            }
+            return;
+        }
         List<StoredEvent> found = new ArrayList<>();
         boolean more = scan.run(first, last, count, found);
         requireEqual(found, inRange.subList(0, Math.min(count, inRange.size())), "range");
@@ -284,6 +342,29 @@ final class ModelComparison {
         }
     }
 
+    /** A scan may go on at an expired event, but passes none that is there, and repeats none. */
+    private static void checkRangeWithGaps(
+            List<StoredEvent> live,
+            ToLongFunction<StoredEvent> number,
+            ScanRange range,
+            int count,
+            RangeScan scan)
+            throws IOException {
+        List<StoredEvent> ordered = range.isBackwards() ? live.reversed() : live;
+        int shown = Math.min(count, ordered.size());
+        List<StoredEvent> found = new ArrayList<>();
+        long next = scan.run(range, count, found);
+        requireEqual(found, ordered.subList(0, shown), "" + range);
+        assertThat(
+                        ordered.stream()
+                                .filter(event ->
+                                        next != ScanRange.NO_MORE
+                                                && range.from(next)
+                                                        .contains(number.applyAsLong(event))))
+                .as("from %d on, behind %d of %s", next, count, range)
+                .containsExactlyElementsOf(ordered.subList(shown, ordered.size()));
+    }
+
     /** Checks a partition that is in service despite flipped bits. */
     private void checkConcerned(int partitionId) throws IOException {
         List<StoredEvent> expected = model.eventsIn(partitionId);
@@ -293,9 +374,9 @@ final class ModelComparison {
             assertThat(model.isRotten(partitionId))
                     .as("rotten partition %d can be read completely", partitionId)
                     .isFalse();
-            requireEqual(found, expected, "concerned partition " + partitionId);
+            requireEqual(found, model.liveOf(expected), "concerned partition " + partitionId);
         } else {
-            requirePrefix(found, expected, "concerned partition " + partitionId);
+            requirePrefix(found, model.liveOf(expected), "concerned partition " + partitionId);
             requireSays(refusal, "data.evts|out of service");
         }
         for (StoredEvent event : expected) {
@@ -359,12 +440,14 @@ final class ModelComparison {
         } catch (IOException e) {
             requireSays(e, "data.evts|no sequence|lacks number");
         }
-        // The order to erase an event may be lost too.
+        // The order to erase an event, or to let it expire, may be lost too.
+        before.removeIf(model::isExpired);
+        List<StoredEvent> possible = model.liveOf(model.possibleIn(partitionId));
         requirePrefix(
                 before.stream().map(StoredEvent::withoutContent).toList(),
-                model.possibleIn(partitionId).stream().map(StoredEvent::withoutContent).toList(),
+                possible.stream().map(StoredEvent::withoutContent).toList(),
                 "damaged partition " + partitionId);
-        requireContents(before, model.possibleIn(partitionId));
+        requireContents(before, possible);
     }
 
     private static void requireContents(List<StoredEvent> found, List<StoredEvent> all) {
@@ -384,8 +467,7 @@ final class ModelComparison {
         requireEqual(found, all.subList(0, Math.min(found.size(), all.size())), where);
     }
 
-    private static void requireEqual(
-            List<StoredEvent> found, List<StoredEvent> expected, String where) {
+    static void requireEqual(List<StoredEvent> found, List<StoredEvent> expected, String where) {
         for (int i = 0; i < Math.min(found.size(), expected.size()); i++) {
             if (!matches(found.get(i), expected.get(i))) {
                 fail("%s: number %d is %s, not %s", where, i, found.get(i), expected.get(i));

@@ -41,6 +41,7 @@ final class RandomAppends {
     private final StoreModel model;
     private final List<Append> earlier = new ArrayList<>();
     private final int streams;
+    private boolean hasSnapshots;
     private long nextId;
     private long nextPayload;
 
@@ -49,6 +50,11 @@ final class RandomAppends {
         this.partitioning = partitioning;
         this.model = model;
         this.streams = random.nextInt(1, MAX_STREAMS);
+    }
+
+    /** Appends to the streams of snapshots from now on, too. */
+    void addSnapshots() {
+        hasSnapshots = true;
     }
 
     /** An append to a partition, or the repeat of an earlier one to any of its bucket. */
@@ -114,7 +120,10 @@ final class RandomAppends {
         byte[] name = new byte[nameLengthBytes()];
         byte[] metadata = new byte[random.nextInt(30)];
         return new NewEvent(
-                StreamId.of("stream-" + random.nextInt(streams)),
+                StreamId.of(
+                        "stream-"
+                                + random.nextInt(streams)
+                                + (hasSnapshots && random.nextInt(5) == 0 ? "~" : "")),
                 name,
                 random.nextInt(3) == 0 ? null : NewEvents.id(nextId++),
                 inTransaction == 1 ? expectedVersion() : new ExpectedVersion.Any(),

@@ -2,6 +2,7 @@ package io.sierra.storage;
 
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -13,13 +14,14 @@ import org.jspecify.annotations.Nullable;
 public final class Simulate {
     private static final String USAGE =
             """
-            usage: bin/simulate [--cluster | --protocol] [--seeds FROM..TO | --for DURATION]
+            usage: bin/simulate [--expiry | --cluster | --protocol] [--seeds FROM..TO | --for DURATION]
                                 [--threads N]
-                   bin/simulate [--cluster | --protocol] --seed N [--trace]
+                   bin/simulate [--expiry | --cluster | --protocol] --seed N [--trace]
 
             Lives of a store on a simulated disk that fails, fills up, rots and loses power; each
             seed is another one.
 
+              --expiry          other lives, in which events expire, with backups, repairs and restores
               --cluster         instead, nodes that replicate partitions with such stores, through
                                 the faults of disks, processes and a network
               --protocol        instead, the replicas of one partition with logs in memory
@@ -29,6 +31,9 @@ public final class Simulate {
               --seed N          this seed only
               --trace           print each step
             """;
+
+    /** Option for the stories in which events expire. */
+    static final String EXPIRY = "--expiry";
 
     private static final int MOST_DESCRIBED = 20;
     private static final Duration PROGRESS_EVERY = Duration.ofSeconds(5);
@@ -51,7 +56,15 @@ public final class Simulate {
     }
 
     public static void main(String[] args) throws Exception {
-        run("", (seed, trace) -> new StoreSimulation(seed, trace).run(), args);
+        List<String> rest = new ArrayList<>(List.of(args));
+        if (rest.remove(EXPIRY)) {
+            run(
+                    EXPIRY,
+                    (seed, trace) -> new StoreSimulation(seed, trace).withExpiry().run(),
+                    rest.toArray(String[]::new));
+        } else {
+            run("", (seed, trace) -> new StoreSimulation(seed, trace).run(), args);
+        }
     }
 
     /**

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Timeout;
  */
 final class SimulationTest {
     private static final int SEEDS = 2_000;
+    private static final int SEEDS_WITH_EXPIRY = 100;
 
     /** Property that repeats a seed: {@code -Dsierra.seed=N} runs no other. */
     private static final String SEED = "sierra.seed";
@@ -31,6 +32,22 @@ final class SimulationTest {
         run.run(Runtime.getRuntime().availableProcessors(), () -> false, _ -> {});
         assertThat(run.failures())
                 .withFailMessage(() -> Simulate.describe("", run.failures()))
+                .isEmpty();
+    }
+
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    void expiryTakesWhatOrdersName_andNothingElse() {
+        SimulationRun run =
+                new SimulationRun(
+                        (seed, trace) -> new StoreSimulation(seed, trace).withExpiry().run(),
+                        0,
+                        SEEDS_WITH_EXPIRY);
+
+        run.run(Runtime.getRuntime().availableProcessors(), () -> false, _ -> {});
+
+        assertThat(run.failures())
+                .withFailMessage(() -> Simulate.describe(Simulate.EXPIRY, run.failures()))
                 .isEmpty();
     }
 

@@ -6,16 +6,20 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
+import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.SegmentHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -73,7 +77,7 @@ final class StoreModel {
     /** A stream of a partition. */
     record Stream(int partitionId, String name) {}
 
-    private record Head(long version, PartitionKey key) {}
+    private record Head(long version, PartitionKey key, long sequence) {}
 
     private record IdInPartition(int partitionId, EventId id) {}
 
@@ -94,7 +98,10 @@ final class StoreModel {
     /** Lost partitions, with what may be read of them besides what was acknowledged. */
     private final Map<Integer, List<StoredEvent>> lost = new TreeMap<>();
 
-    /** Events of the acknowledged transactions, as they must be read. */
+    /** Sequences that orders have let expire, by partition; in a lost one also uncertain orders. */
+    private final Map<Integer, BitSet> expired = new HashMap<>();
+
+    /** Events of the acknowledged transactions, as they must be read unless they have expired. */
     private final Map<Integer, List<StoredEvent>> stored = new TreeMap<>();
 
     StoreModel(Partitioning partitioning, long segmentSizeBytes) {
@@ -107,6 +114,11 @@ final class StoreModel {
             PartitionKey key, List<NewEvent> events, long nowMillis, AppendResult actual) {
         int partitionId = partitioning.partitionOf(key);
         AppendResult repeated = answerToRepeat(partitionId, key, events);
+        while (repeated != null
+                && !repeated.equals(actual)
+                && forgetsExpiredId(partitionId, events)) {
+            repeated = answerToRepeat(partitionId, key, events);
+        }
         if (repeated != null) {
             return repeated;
         }
@@ -120,19 +132,28 @@ final class StoreModel {
                 return new AppendResult.Refused(new Failure.InvalidArgument(problem));
             }
             long current = head == null ? -1 : head.version();
+            boolean isAllExpired = head != null && isExpired(partitionId, head.sequence());
             if (head != null && !head.key().equals(key)) {
-                return new AppendResult.Refused(new Failure.PartitionKeyConflict(head.key(), key));
+                AppendResult conflict =
+                        new AppendResult.Refused(new Failure.PartitionKeyConflict(head.key(), key));
+                if (!isAllExpired || conflict.equals(actual)) { // the key goes with the last frame
+                    return conflict;
+                }
             }
-            if (!event.expectedVersion().isMetBy(new CurrentVersion(current))) {
+            boolean asksForEvents =
+                    event.expectedVersion() instanceof ExpectedVersion.Empty
+                            || event.expectedVersion() instanceof ExpectedVersion.Exists;
+            long shown = isAllExpired && asksForEvents ? -1 : current;
+            if (!event.expectedVersion().isMetBy(new CurrentVersion(shown))) {
                 return new AppendResult.Refused(
                         new Failure.WrongExpectedVersion(
                                 event.streamId(),
                                 key,
                                 event.expectedVersion(),
-                                new CurrentVersion(current)));
+                                new CurrentVersion(shown)));
             }
             versions.add(current + 1);
-            changed.put(stream, new Head(current + 1, key));
+            changed.put(stream, new Head(current + 1, key, end(partitionId) + versions.size() - 1));
         }
         long length = FrameEncoder.lengthOf(events);
         if (length > maxTransactionBytes(partitionId)) {
@@ -156,6 +177,37 @@ final class StoreModel {
         staged.computeIfAbsent(partitionId, _ -> new ArrayList<>()).add(transaction);
         note(transaction);
         return answer(transaction, 0, events.size());
+    }
+
+    /** Forgets the first known id of an append if its event has expired, as a rewrite does. */
+    private boolean forgetsExpiredId(int partitionId, List<NewEvent> events) {
+        for (NewEvent event : events) {
+            EventId id = event.id();
+            if (id != null && ids.containsKey(new IdInPartition(partitionId, id))) {
+                return isOfExpired(partitionId, id)
+                        && ids.remove(new IdInPartition(partitionId, id)) != null;
+            }
+        }
+        return false;
+    }
+
+    private boolean isOfExpired(int partitionId, @Nullable EventId id) {
+        Transaction first = id == null ? null : ids.get(new IdInPartition(partitionId, id));
+        return first != null
+                && isExpired(partitionId, first.firstSequence() + first.ids().indexOf(id));
+    }
+
+    /** Whether the answer to an append depends on whether expired events have left the files. */
+    boolean dependsOnRewrites(PartitionKey key, List<NewEvent> events) {
+        int partitionId = partitioning.partitionOf(key);
+        return events.stream()
+                .anyMatch(event -> {
+                    Head head = heads.get(new Stream(partitionId, event.streamId().toString()));
+                    return isOfExpired(partitionId, event.id())
+                            || (head != null
+                                    && !head.key().equals(key)
+                                    && isExpired(partitionId, head.sequence()));
+                });
     }
 
     private static @Nullable String problemWith(NewEvent event) {
@@ -209,6 +261,7 @@ final class StoreModel {
                 unsynced.clear();
                 List<StoredEvent> events = eventsIn(partitionId);
                 events.clear(); // an order to erase some of them may be lost
+                expired.remove(partitionId);
                 all.forEach(transaction -> {
                     events.addAll(transaction.stored());
                     eraseBy(transaction, events);
@@ -226,15 +279,15 @@ final class StoreModel {
         });
     }
 
-    /** Erases events if the transaction is an order to do so. */
-    private static void eraseBy(Transaction transaction, List<StoredEvent> events) {
-        NewEvent first = transaction.events().getFirst();
-        if (!Erasure.isOrder(transaction.partitionId(), transaction.key(), first)) {
+    /** Erases events, or lets them expire, if the transaction is an order to do so. */
+    private void eraseBy(Transaction transaction, List<StoredEvent> events) {
+        Erasure order = orderIn(transaction);
+        if (order == null) {
             return;
         }
-        Erasure order = Erasure.parse(transaction.partitionId(), 0, 0, 0, first.payload());
-        if (order == null) {
-            return; // a repeat with other contents
+        if (order.expiry() != null) {
+            expireBy(order, events);
+            return;
         }
         events.replaceAll(event ->
                 event.streamId().equals(order.streamId().toString())
@@ -244,7 +297,77 @@ final class StoreModel {
                         : event);
     }
 
-    /** Payloads of erased events that no other event has. */
+    private static @Nullable Erasure orderIn(Transaction transaction) {
+        NewEvent first = transaction.events().getFirst();
+        return Erasure.isOrder(transaction.partitionId(), transaction.key(), first)
+                ? Erasure.parse(transaction.partitionId(), 0, 0, 0, first.payload())
+                : null;
+    }
+
+    private void expireBy(Erasure order, List<StoredEvent> events) {
+        BitSet sequences = expired.computeIfAbsent(order.partitionId(), _ -> new BitSet());
+        events.stream()
+                .filter(event -> names(order, event))
+                .forEach(event -> sequences.set((int) event.partitionSequence()));
+    }
+
+    /** Ignores where the order's ranges begin: all before that has to be gone, too. */
+    private static boolean names(Erasure order, StoredEvent event) {
+        String stream = event.streamId();
+        return switch (order.expiry()) {
+            case null -> false;
+            case Expiry.Trim trim ->
+                    (stream.equals(order.streamId().toString())
+                                    && event.streamVersion() <= order.lastVersion())
+                            || (stream.equals(order.streamId() + "~")
+                                    && event.partitionSequence() < trim.snapshotsEnd());
+            case Expiry.Prefix(String prefix, List<String> except) ->
+                    event.partitionSequence() <= order.lastSequence()
+                            && stream.startsWith(prefix)
+                            && !stream.startsWith("$")
+                            && except.stream()
+                                    .noneMatch(
+                                            pattern -> stream.matches(pattern.replace("*", ".*")));
+        };
+    }
+
+    /** Acknowledged orders of a partition. */
+    List<Erasure> ordersIn(int partitionId) {
+        return acknowledged.getOrDefault(partitionId, List.of()).stream()
+                .map(StoreModel::orderIn)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Version at which the present life of a stream begins. */
+    long lifeStartOf(int partitionId, StreamId stream) {
+        return ordersIn(partitionId).stream()
+                .filter(order -> order.endsLife() && order.streamId().equals(stream))
+                .mapToLong(order -> order.lastVersion() + 1)
+                .max()
+                .orElse(0);
+    }
+
+    boolean isExpired(int partitionId, long sequence) {
+        BitSet sequences = expired.get(partitionId);
+        return sequences != null && sequences.get((int) sequence);
+    }
+
+    boolean isExpired(StoredEvent event) {
+        return isExpired(event.partitionId(), event.partitionSequence());
+    }
+
+    /** Whether an event of the partition has expired. */
+    boolean hasExpired(int partitionId) {
+        return !expired.getOrDefault(partitionId, new BitSet()).isEmpty();
+    }
+
+    /** Those of these events that have not expired. */
+    List<StoredEvent> liveOf(List<StoredEvent> events) {
+        return events.stream().filter(event -> !isExpired(event)).toList();
+    }
+
+    /** Payloads of erased and expired events that no other event has. */
     List<byte[]> erasedPayloads() {
         List<byte[]> erased = new ArrayList<>();
         Set<ByteBuffer> others = new HashSet<>();
@@ -266,10 +389,11 @@ final class StoreModel {
 
     private boolean isErased(int partitionId, long sequence) {
         List<StoredEvent> events = eventsIn(partitionId);
-        return sequence < events.size() && events.get((int) sequence).isErased();
+        return sequence < events.size()
+                && (events.get((int) sequence).isErased() || isExpired(partitionId, sequence));
     }
 
-    /** Events that must be there, in the order of their sequences. */
+    /** Events that must be there unless they have expired, one for each sequence. */
     List<StoredEvent> eventsIn(int partitionId) {
         return stored.getOrDefault(partitionId, List.of());
     }
@@ -303,6 +427,10 @@ final class StoreModel {
         if (!lost.containsKey(partitionId)) {
             List<StoredEvent> possible = new ArrayList<>(eventsIn(partitionId));
             stagedIn(partitionId).forEach(transaction -> possible.addAll(transaction.stored()));
+            stagedIn(partitionId).stream()
+                    .map(StoreModel::orderIn)
+                    .filter(Objects::nonNull)
+                    .forEach(order -> expireBy(order, possible));
             staged.remove(partitionId);
             lost.put(partitionId, possible);
         }
@@ -437,7 +565,12 @@ final class StoreModel {
         for (int i = 0; i < transaction.events().size(); i++) {
             Stream stream =
                     new Stream(partitionId, transaction.events().get(i).streamId().toString());
-            heads.put(stream, new Head(transaction.versions().get(i), transaction.key()));
+            heads.put(
+                    stream,
+                    new Head(
+                            transaction.versions().get(i),
+                            transaction.key(),
+                            transaction.firstSequence() + i));
             ids.put(new IdInPartition(partitionId, transaction.ids().get(i)), transaction);
         }
         ends.put(partitionId, transaction.firstSequence() + transaction.events().size());

@@ -21,6 +21,7 @@ import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -37,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Faults stay within what the store promises to survive: one life has one kind of trouble (a
  * failing operation, a full disk, a read-only one), and bits rot only where {@link DiskRot} says.
+ *
+ * <p>In the stories {@linkplain #withExpiry with expiry}, events expire by orders of all kinds, and
+ * between the lives there are backups, and repairs from them.
  */
 final class StoreSimulation {
     private static final int MAX_STEPS = 25;
@@ -63,6 +67,13 @@ final class StoreSimulation {
     private final RandomAppends appends;
     private final DiskRot rot;
     private final SimulatedDisk disk;
+    private final RandomExpiries expiries;
+    private final SimulatedBackups backups;
+    private boolean hasExpiry;
+
+    /** Whether the disk does all that it is asked in this life. */
+    private boolean isCalm;
+
     private long nowMillis = 1_700_000_000_000L;
     private SteppedBackground background;
 
@@ -91,6 +102,8 @@ final class StoreSimulation {
         this.background = new SteppedBackground(fanOut);
         this.model = new StoreModel(partitioning, options.segmentSizeBytes());
         this.appends = new RandomAppends(random, partitioning, model);
+        this.expiries = new RandomExpiries(random, model);
+        this.backups = new SimulatedBackups(random, trace, clock());
         this.rot = new DiskRot(random, partitions, partitioning.bucketCount());
         this.disk = new SimulatedDisk(random, trace, /* copiesOnWrite= */ seed % 4 > 1);
         this.lengths =
@@ -100,6 +113,13 @@ final class StoreSimulation {
                         random.nextInt(3) == 0 ? random.nextInt(1, 50) : Integer.MAX_VALUE,
                         random.nextInt(1, 8));
         trace.note("%s, fan-out %d, %s, sync %s", options, fanOut, lengths, syncPolicy);
+    }
+
+    /** Tells another story of the same seed, in which events expire. */
+    StoreSimulation withExpiry() {
+        hasExpiry = true;
+        appends.addSnapshots();
+        return this;
     }
 
     /** Every other store is open before its missing indexes are rebuilt. */
@@ -116,7 +136,14 @@ final class StoreSimulation {
         }
         live(Trouble.NONE);
         live(Trouble.NONE);
+        if (hasExpiry) {
+            disk.begin(Trouble.NONE); // the last life may have ended with the power
+        }
         requireErased();
+        if (hasExpiry && !isRotten && random.nextInt(4) == 0) {
+            disk.writeBack();
+            backups.checkRestore(disk.memory(), options, model);
+        }
     }
 
     /** Interrupts the recovery, several times over. */
@@ -129,6 +156,18 @@ final class StoreSimulation {
 
     /** Runs a life from start to end. */
     private void live(Trouble trouble) throws IOException {
+        if (hasExpiry && !isRotten && random.nextBoolean()) {
+            disk.writeBack(); // a backup must not have what a power loss takes back
+            if (random.nextBoolean()) {
+                backups.damageAndRepair(disk.memory());
+            }
+            if (random.nextBoolean()) {
+                nowMillis++; // names the backup
+                backups.make(disk.memory());
+            }
+            disk.writeBack();
+        }
+        isCalm = trouble == Trouble.NONE;
         damageFiles();
         disk.begin(trouble);
         EventStore store = open();
@@ -242,7 +281,7 @@ final class StoreSimulation {
 
     private void step(EventStore store) throws IOException {
         int bucketId = random.nextInt(options.partitioning().bucketCount());
-        switch (random.nextInt(18)) {
+        switch (random.nextInt(hasExpiry ? 24 : 18)) {
             case 0, 1 -> appendDirectly(store, bucketId);
             case 2 -> check(store);
             case 3 -> sync(store.bucket(bucketId), BucketStore::noteDurableEnd);
@@ -250,6 +289,8 @@ final class StoreSimulation {
             case 7 -> disk.changeRoom();
             case 8 -> erase(store, bucketId);
             case 9 -> look(store.bucket(bucketId));
+            case 18, 19, 20 -> expire(store, bucketId);
+            case 21, 22, 23 -> letTimePass(store.bucket(bucketId));
             default -> appendBatch(store, bucketId);
         }
     }
@@ -308,13 +349,55 @@ final class StoreSimulation {
     }
 
     private void appendDirectly(EventStore store, int bucketId) {
-        append(store, appends.next(partitionOf(bucketId)));
+        append(store, nextAppend(bucketId));
+    }
+
+    /** Next append. If it may get no answer, the model has to know what it does without one. */
+    private Append nextAppend(int bucketId) {
+        Append append = appends.next(partitionOf(bucketId));
+        while (!isCalm && model.dependsOnRewrites(append.key(), append.events())) {
+            append = appends.next(partitionOf(bucketId));
+        }
+        return append;
+    }
+
+    /** Gives an order to expire, if the partition has events, and compares all heads. */
+    private void expire(EventStore store, int bucketId) throws IOException {
+        int partitionId = partitionOf(bucketId);
+        if (model.eventsIn(partitionId).isEmpty() || model.isConcerned(partitionId)) {
+            return;
+        }
+        NewEvent order;
+        long hits = disk.hits();
+        try {
+            order = expiries.next(store.reader(), partitionId);
+        } catch (IOException e) {
+            if (disk.hits() == hits) {
+                throw e;
+            }
+            return;
+        }
+        if (order != null) {
+            trace.note("order: %s", new String(order.payload(), StandardCharsets.UTF_8));
+            var _ = append(store, new Append(Erasure.keyOf(partitionId), List.of(order)));
+            check(store);
+        }
+    }
+
+    /** Lets orders become due, or be forgotten, and does some of the work. */
+    private void letTimePass(BucketStore bucket) {
+        nowMillis += random.nextInt(3) == 0 ? ERASE_MILLIS : 5;
+        for (int i = random.nextInt(1, 4); i > 0 && !disk.isDown(); i--) {
+            nowMillis += 5;
+            look(bucket);
+            var _ = background.settle(random.nextInt(20));
+        }
     }
 
     /** Erases some events of a stream, if the partition has any. */
     private void erase(EventStore store, int bucketId) throws IOException {
         int partitionId = partitionOf(bucketId);
-        List<StoredEvent> events = model.eventsIn(partitionId);
+        List<StoredEvent> events = model.liveOf(model.eventsIn(partitionId));
         if (events.isEmpty() || model.isConcerned(partitionId)) {
             return;
         }
@@ -368,7 +451,7 @@ final class StoreSimulation {
                 settle();
             }
             assertThat(Markers.in(disk.memory(), erased)).as("files with erased events").isEmpty();
-            new ModelComparison(store, model, random).checkAll();
+            new ModelComparison(store, model, random).checkCarriedOut();
         }
         stop(store);
     }
@@ -396,7 +479,7 @@ final class StoreSimulation {
     private void appendBatch(EventStore store, int bucketId) {
         BucketStore bucket = store.bucket(bucketId);
         for (int i = random.nextInt(1, 9); i > 0; i--) {
-            Append append = appends.next(partitionOf(bucketId));
+            Append append = nextAppend(bucketId);
             long hits = disk.hits();
             AppendResult result =
                     bucket.stage(append.key(), append.events(), EventStore.ALONE_TERM, nowMillis);

@@ -131,7 +131,8 @@ final class ClusterNode implements AutoCloseable {
         }
     }
 
-    private void tool(String... arguments) throws IOException, InterruptedException {
+    /** Runs a command of the program, which has to succeed. */
+    void tool(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(ServerProcess.program(program));
         command.addAll(List.of(arguments));
         Shell.run(command.toArray(String[]::new));

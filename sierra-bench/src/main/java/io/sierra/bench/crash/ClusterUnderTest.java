@@ -54,16 +54,7 @@ final class ClusterUnderTest implements AutoCloseable {
         this.knowledge = new ClientKnowledge(shape.partitions());
         List<InetSocketAddress> addresses = places.stream().map(ClusterPlace::clients).toList();
         Map<String, String> settings = new HashMap<>(shape.settings());
-        settings.put("SIERRA_NODE_COUNT", Integer.toString(places.size()));
-        settings.put("SIERRA_REPLICATION_FACTOR", Integer.toString(places.size()));
-        settings.put("SIERRA_CLUSTER_INSECURE", "true");
-        settings.put(
-                "SIERRA_ACCESS_PROTECTED_MODE", "false"); // nodes may have a network of their own
-        settings.put(
-                "SIERRA_NETWORK_PEERS",
-                places.stream()
-                        .map(place -> ClusterPlace.text(place.others()))
-                        .collect(Collectors.joining(",")));
+        settings.putAll(settingsOf(places));
         for (int i = 0; i < places.size(); i++) {
             nodes.add(new ClusterNode(run, i, places.get(i), settings));
             checkers.add(new Checker(ledger, erased, shape.partitions(), random.split()));
@@ -94,6 +85,22 @@ final class ClusterUnderTest implements AutoCloseable {
                             shape.partitions(),
                             random.split()));
         }
+    }
+
+    /** Settings that make nodes in these places a cluster, each with all partitions. */
+    static Map<String, String> settingsOf(List<ClusterPlace> places) {
+        Map<String, String> settings = new HashMap<>();
+        settings.put("SIERRA_NODE_COUNT", Integer.toString(places.size()));
+        settings.put("SIERRA_REPLICATION_FACTOR", Integer.toString(places.size()));
+        settings.put("SIERRA_CLUSTER_INSECURE", "true");
+        settings.put(
+                "SIERRA_ACCESS_PROTECTED_MODE", "false"); // nodes may have a network of their own
+        settings.put(
+                "SIERRA_NETWORK_PEERS",
+                places.stream()
+                        .map(place -> ClusterPlace.text(place.others()))
+                        .collect(Collectors.joining(",")));
+        return settings;
     }
 
     List<ClusterNode> nodes() {

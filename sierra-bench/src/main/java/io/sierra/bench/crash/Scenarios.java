@@ -87,6 +87,11 @@ final class Scenarios {
                             ClusterScenarios::cutNetwork,
                             Need.NETWORK_NAMESPACES),
                     Scenario.of(
+                            "trim",
+                            "streams are trimmed under load, among kills, backups and restores",
+                            TrimScenario::alone),
+                    Scenario.of("cluster-trim", "the same in a cluster", TrimScenario::inCluster),
+                    Scenario.of(
                             "client",
                             "SIGKILL of nodes and of a consumer under the Java client",
                             ClientScenario::run),

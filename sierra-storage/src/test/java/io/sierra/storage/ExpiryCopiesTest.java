@@ -1,0 +1,456 @@
+package io.sierra.storage;
+
+import static io.sierra.storage.StoreWithOrders.ENDED;
+import static io.sierra.storage.StoreWithOrders.KEPT;
+import static io.sierra.storage.StoreWithOrders.RULED;
+import static io.sierra.storage.StoreWithOrders.SNAPSHOTS;
+import static io.sierra.storage.StoreWithOrders.TRIMMED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.storage.StoreWithOrders.State;
+import io.sierra.storage.backup.Backup;
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.EventBackup;
+import io.sierra.storage.backup.Restore;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.repair.RepairPlan;
+import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.storage.repair.RepairRun;
+import io.sierra.storage.segment.FrameKind;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Backups, restores and repairs of stores in which events expire. */
+final class ExpiryCopiesTest {
+    private static final MetaFile OF_EVENTS =
+            MetaFile.ofEvents(
+                    new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
+
+    private final MemoryDevice disk = new MemoryDevice();
+    private final MemoryDevice target = new MemoryDevice();
+    private long backups;
+
+    private InstantSource nextTime() {
+        return InstantSource.fixed(Instant.ofEpochSecond(1_800_000_000L + backups++));
+    }
+
+    private BackupManifest backUp(MemoryDevice of, BackupListener listener) throws IOException {
+        StoreFiles files = StoreFiles.of(of, MetaFile.read(of));
+        try (BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
+            return Backup.make(files, open, listener, nextTime()).manifest();
+        }
+    }
+
+    private BackupManifest backUp() throws IOException {
+        return backUp(disk, BackupListener.NONE);
+    }
+
+    /** Reads a store as a server shows it. */
+    private record Server(EventStore store) implements EventBackup.Source {
+        @Override
+        public void read(int partitionId, long first, long end, EventBackup.Receiver receiver)
+                throws IOException {
+            List<EventBackup.Event> events = new ArrayList<>();
+            store.scanPartition(
+                    partitionId,
+                    first,
+                    end - 1,
+                    Long.MAX_VALUE,
+                    event -> events.add(EventBackupTest.copyOf(event)));
+            for (EventBackup.Event event : events) {
+                receiver.receive(event);
+            }
+        }
+
+        @Override
+        public ExpiredRange gone(int partitionId, long first, long end) throws IOException {
+            return store.reader().expiredRange(partitionId, first, end);
+        }
+
+        @Override
+        public void readOrders(int partitionId, long first, EventBackup.Receiver receiver)
+                throws IOException {
+            read(
+                    partitionId,
+                    first,
+                    Long.MAX_VALUE,
+                    event -> {
+                        if (Erasure.isOrder(partitionId, event.partitionKey(), event.event())) {
+                            receiver.receive(event);
+                        }
+                    });
+        }
+    }
+
+    private BackupManifest backUpEvents(StoreWithOrders source, long end) throws IOException {
+        try (BackupTarget open = BackupTarget.openOrCreate(target, OF_EVENTS.storeId())) {
+            return EventBackup.make(
+                            OF_EVENTS,
+                            List.of(end),
+                            /* isOfOneInstant= */ true,
+                            new Server(source.store),
+                            open,
+                            BackupListener.NONE,
+                            nextTime())
+                    .manifest();
+        }
+    }
+
+    private MemoryDevice restore(BackupManifest manifest, boolean isAsItWas) throws IOException {
+        MemoryDevice restored = new MemoryDevice();
+        try (BackupTarget open = BackupTarget.open(target)) {
+            assertThat(Restore.restore(open, manifest, restored, BackupListener.NONE, isAsItWas))
+                    .isEmpty();
+        }
+        return restored;
+    }
+
+    private static State stateOf(MemoryDevice device) throws IOException {
+        SimulatedBackups.requireWhole(device);
+        try (StoreWithOrders store = new StoreWithOrders(device)) {
+            return store.state();
+        }
+    }
+
+    private static void giveOrders(StoreWithOrders store) throws IOException {
+        store.trim(TRIMMED, store.head(TRIMMED) - 2);
+        store.trimAll(ENDED);
+        store.expire("telemetry-");
+    }
+
+    private void requireNoName(BackupManifest manifest, String stream) {
+        assertThat(manifest.segments())
+                .allMatch(copy -> Markers.count(target, copy.file(), "of " + stream) == 0);
+    }
+
+    @ParameterizedTest(name = "written again: {0}")
+    @ValueSource(booleans = {false, true})
+    void backupOfEvents_lacksWhatHasExpired_andKeepsHeadsAndLives(boolean isCarriedOut)
+            throws IOException {
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            for (int backup = 0; backup < 3; backup++) {
+                store.fill(7);
+                if (backup > 0) {
+                    giveOrders(store);
+                }
+                if (isCarriedOut) {
+                    store.carryOut();
+                }
+
+                BackupManifest manifest = backUpEvents(store, store.end());
+
+                assertThat(stateOf(restore(manifest, /* isAsItWas= */ false)))
+                        .isEqualTo(store.state());
+                if (backup > 0) {
+                    assertThat(manifest.store().features()).containsExactly(Features.EXPIRED);
+                    requireNoName(manifest, RULED);
+                    requireNoName(manifest, ENDED);
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest(name = "ends with another order: {0}")
+    @ValueSource(booleans = {false, true})
+    void backupOfEvents_followsAnOrderThatCameAfterItsEnd(boolean endsWithOrder)
+            throws IOException {
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(3);
+            backUpEvents(store, store.end());
+            store.fill(3);
+            if (endsWithOrder) {
+                store.trim(TRIMMED, 1);
+            }
+            long end = store.end();
+            store.expire("telemetry-");
+
+            BackupManifest early = backUpEvents(store, end);
+
+            assertThat(early.events()).isEqualTo(endsWithOrder ? end : end + 1);
+            assertThat(early.isOfOneInstant()).isEqualTo(endsWithOrder);
+
+            assertThat(stateOf(restore(early, /* isAsItWas= */ false))).isEqualTo(store.state());
+            store.fill(1);
+            assertThat(stateOf(restore(backUpEvents(store, store.end()), /* isAsItWas= */ false)))
+                    .isEqualTo(store.state());
+        }
+    }
+
+    @Test
+    void backupOfFiles_takesALaterInstant_ifSegmentsAreWrittenAgainMeanwhile() throws IOException {
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(8);
+            BackupListener meanwhile =
+                    new BackupListener() {
+                        private boolean isDone;
+
+                        @Override
+                        public void planned(long lengthBytes) {
+                            try {
+                                if (!isDone) {
+                                    isDone = true;
+                                    store.fill(8);
+                                    giveOrders(store);
+                                    store.carryOut();
+                                }
+                            } catch (IOException e) {
+                                throw new UncheckedIOException(e);
+                            }
+                        }
+                    };
+
+            BackupManifest manifest = backUp(disk, meanwhile);
+
+            assertThat(manifest.damages()).isEmpty();
+            requireNoName(manifest, RULED);
+            assertThat(stateOf(restore(manifest, /* isAsItWas= */ false))).isEqualTo(store.state());
+        }
+    }
+
+    @Test
+    void restore_givesLaterOrdersForItsOwnEventsAlone() throws IOException {
+        BackupManifest before;
+        State then;
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(4);
+            then = store.state();
+            before = backUp();
+            store.fill(4);
+            giveOrders(store);
+            store.carryOut();
+            backUp();
+        }
+        assertThat(stateOf(restore(before, /* isAsItWas= */ true))).isEqualTo(then);
+
+        MemoryDevice restored = restore(before, /* isAsItWas= */ false);
+
+        try (StoreWithOrders store = new StoreWithOrders(restored)) {
+            assertThat(store.store.features()).contains(Features.EXPIRED);
+            assertThat(store.events()).hasSize(4).allMatch(event -> event.streamId().equals(KEPT));
+            assertThat(store.lifeStart(ENDED)).isEqualTo(4);
+            store.fill(2);
+            store.carryOut();
+            for (String stream : List.of(ENDED, SNAPSHOTS, RULED)) {
+                assertThat(store.versions(stream)).as(stream).containsExactly(4L, 5L);
+            }
+            assertThat(store.versions(TRIMMED)).containsExactly(8L, 9L, 10L, 11L);
+        }
+        SimulatedBackups.requireWhole(restored);
+    }
+
+    @Test
+    void restore_keepsPositionsAndTheNewestSnapshot_andEndsNoLifeTwice() throws IOException {
+        String positions = "$processor-mail";
+        BackupManifest before;
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(1);
+            store.trimAll(ENDED);
+            store.fill(2);
+            store.append(positions, positions);
+            before = backUp();
+            store.append(SNAPSHOTS, positions);
+            store.trim(SNAPSHOTS, store.head(SNAPSHOTS));
+            store.trim(positions, store.head(positions));
+            backUp();
+        }
+
+        try (StoreWithOrders store = new StoreWithOrders(restore(before, /* isAsItWas= */ false))) {
+            assertThat(store.versions(ENDED)).containsExactly(1L, 2L);
+            assertThat(store.versions(SNAPSHOTS)).containsExactly(2L);
+            assertThat(store.versions(positions)).containsExactly(0L, 1L);
+        }
+    }
+
+    @Test
+    void restore_followsNoOrderOfAnotherHistory_whoseEventAtItsEndHasExpired() throws IOException {
+        BackupManifest common;
+        BackupManifest own;
+        State state;
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.append(KEPT);
+            common = backUp();
+            store.append(KEPT);
+            store.append(RULED);
+            own = backUp();
+            state = store.state();
+        }
+        MemoryDevice other = restore(common, /* isAsItWas= */ false);
+        try (StoreWithOrders store = new StoreWithOrders(other)) {
+            store.append(KEPT);
+            store.append(RULED);
+            store.trimAll(RULED);
+            store.carryOut();
+        }
+        backUp(other, BackupListener.NONE);
+
+        assertThat(stateOf(restore(own, /* isAsItWas= */ false))).isEqualTo(state);
+    }
+
+    @Test
+    void interruptedRestore_leavesNoStoreWithExpiredEvents() throws IOException {
+        BackupManifest before;
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(1);
+            before = backUp();
+            store.trimAll(ENDED);
+            backUp();
+        }
+        boolean isDone = false;
+        for (int operations = 0; !isDone; operations += 5) {
+            MemoryDevice restored = new MemoryDevice();
+            FaultyDevice device = new FaultyDevice(restored);
+            device.faults().crashAfter(operations);
+            try (BackupTarget open = BackupTarget.open(target)) {
+                isDone = Restore.restore(open, before, device, BackupListener.NONE).isEmpty();
+            } catch (IOException _) {
+                // as after a kill
+            }
+            if (isDone || restored.exists(MetaFile.PATH)) {
+                assertThat(stateOf(restored).events())
+                        .noneMatch(event -> event.streamId().equals(ENDED));
+            }
+        }
+    }
+
+    private static List<SegmentFrames.Frame> framesOfFirstSegment(MemoryDevice device)
+            throws IOException {
+        SegmentFrames frames = new SegmentFrames(device);
+        return frames.of(frames.segments(0).getFirst());
+    }
+
+    private static MemoryDevice damaged(MemoryDevice device, SegmentFrames.Frame frame)
+            throws IOException {
+        MemoryDevice copy = device.copy();
+        assertThat(copy.flipBits(StoreOnDisk.dataFile(0), frame.start() + 30, 1)).isTrue();
+        return copy;
+    }
+
+    /** Repairs from the target, or else accepts the loss. */
+    private RepairPlan repair(MemoryDevice device, boolean isFromBackup) throws IOException {
+        try (StoreFiles files = StoreFiles.open(device);
+                BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
+            RepairPlan plan =
+                    RepairPlanner.plan(
+                            files,
+                            Optional.of(open).filter(_ -> isFromBackup),
+                            Optional.of(Instant.now()).filter(_ -> !isFromBackup),
+                            _ -> {});
+            RepairRun.carryOut(files, plan, Instant.now(), _ -> {});
+            return plan;
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"open", "sealed", "written again"})
+    void repairOfAnyFrame_changesNothingForReaders(String segmentAtBackup) throws IOException {
+        State state;
+        long copiedBytes = Long.MAX_VALUE;
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(1);
+            store.append(TRIMMED); // begins a run that goes on after the copy
+            if (segmentAtBackup.equals("open")) {
+                copiedBytes = backUp().lengthBytes();
+            }
+            store.fill(6);
+            if (segmentAtBackup.equals("sealed")) {
+                backUp();
+            }
+            store.erase(KEPT, 0);
+            giveOrders(store);
+            store.carryOut();
+            state = store.state();
+        }
+        if (segmentAtBackup.equals("written again")) {
+            backUp();
+        }
+        for (SegmentFrames.Frame frame : framesOfFirstSegment(disk)) {
+            if (frame.end() <= copiedBytes) {
+                MemoryDevice device = damaged(disk, frame);
+
+                assertThat(repair(device, /* isFromBackup= */ true).lost())
+                        .as("%s", frame)
+                        .isEmpty();
+
+                assertThat(stateOf(device)).as("%s", frame).isEqualTo(state);
+                try (StoreWithOrders store = new StoreWithOrders(device)) {
+                    store.carryOut();
+                    assertThat(store.state()).isEqualTo(state);
+                }
+                assertThat(Markers.in(device, RULED))
+                        .allMatch(file -> file.startsWith("repair-") || !file.endsWith(".evts"));
+            }
+        }
+    }
+
+    @Test
+    void repair_takesNoGoneFrameForEventsThatAreAliveInARestoredStore() throws IOException {
+        BackupManifest before;
+        State then;
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(6);
+            store.trim(KEPT, 1);
+            then = store.state();
+            before = backUp();
+            giveOrders(store);
+            store.carryOut();
+            backUp();
+        }
+        MemoryDevice restored = restore(before, /* isAsItWas= */ true);
+        MemoryDevice device = damaged(restored, framesOfFirstSegment(restored).get(2));
+
+        RepairPlan plan = repair(device, /* isFromBackup= */ true);
+
+        assertThat(plan.problems())
+                .singleElement()
+                .asString()
+                .contains("orders which this store may not have");
+        assertThat(stateOf(device)).isEqualTo(then);
+    }
+
+    @Test
+    void acceptedLossOfAGoneFrame_losesNoEventAndNoHead() throws IOException {
+        State state;
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(3);
+            giveOrders(store);
+            store.carryOut();
+            state = store.state();
+        }
+        List<SegmentFrames.Frame> gone =
+                framesOfFirstSegment(disk).stream()
+                        .filter(frame -> frame.kind() == FrameKind.GONE)
+                        .toList();
+        assertThat(gone).hasSizeGreaterThan(3);
+        for (SegmentFrames.Frame frame : gone) {
+            MemoryDevice device = damaged(disk, frame);
+
+            assertThat(repair(device, /* isFromBackup= */ false).lost()).isEmpty();
+
+            assertThat(stateOf(device)).as("%s", frame).isEqualTo(state);
+            try (StoreWithOrders store = new StoreWithOrders(device)) {
+                assertThatThrownBy(() -> backUpEventsToNewTarget(store))
+                        .hasMessageContaining("a loss was accepted");
+            }
+        }
+    }
+
+    private static void backUpEventsToNewTarget(StoreWithOrders source) throws IOException {
+        new ExpiryCopiesTest().backUpEvents(source, source.end());
+    }
+}
