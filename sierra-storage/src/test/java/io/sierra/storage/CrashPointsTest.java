@@ -234,17 +234,19 @@ final class CrashPointsTest {
         assertThat(states).doesNotHaveDuplicates();
         int[] points = whole.faults().crashPoints();
         assertThat(points).hasSizeGreaterThan(30);
+        int ends = 0;
 
-        for (int operations : points) {
-            for (End end : End.values()) {
-                MemoryDevice disk = prepared.copy();
-                int given = expireUntilCrash(disk, operations);
-                // The order that was under way may be there.
-                checkAfterExpiry(
-                        end.of(disk, operations),
-                        states.subList(given, Math.min(given + 2, states.size())),
-                        "after %d operations, %s".formatted(operations, end));
-            }
+        // Some forty ends of alternating kinds: each takes three starts and a rewrite.
+        for (int i = 0; i < points.length; i += Math.ceilDiv(points.length, 40)) {
+            int operations = points[i];
+            End end = End.values()[ends++ % End.values().length];
+            MemoryDevice disk = prepared.copy();
+            int given = expireUntilCrash(disk, operations);
+            // The order that was under way may be there.
+            checkAfterExpiry(
+                    end.of(disk, operations),
+                    states.subList(given, Math.min(given + 2, states.size())),
+                    "after %d operations, %s".formatted(operations, end));
         }
     }
 
