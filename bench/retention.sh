@@ -6,9 +6,10 @@
 #   bench/retention.sh
 #   NODES=3 bench/retention.sh
 #
-# The size rises and falls with each delay. So the mean of minutes 10 to 20 is compared with that of the last ten.
+# A running server has room allocated ahead, and holds the events of up to two delays. So sizes are taken after ten
+# minutes and at the end, each with all streams at 1000 events, the orders carried out and the servers stopped.
 #
-# Also: MINUTES (30 at least), RATE (appends a second), STREAMS, BENCH_DIR (the disk), SIERRADB (the launcher),
+# Also: MINUTES (of appends, more than 10), RATE (appends a second), STREAMS, BENCH_DIR (the disk), SIERRADB (the launcher),
 # SIERRA_PORT. Needs redis-cli, redis-benchmark and a JDK.
 set -euo pipefail
 
@@ -16,62 +17,80 @@ set -euo pipefail
 nodes=${NODES:-1}
 minutes=${MINUTES:-60}
 rate=${RATE:-1000}
-streams=${STREAMS:-100}
+streams=${STREAMS:-20}
 payload_bytes=100
 frame_bytes=272 # header, event, "telemetry-" with twelve digits, name and payload
 
-# Prints the second, the appends so far, and the bytes of each node.
-sample() {
-  local node
-  printf '%s %s' $((SECONDS - start)) "$appends"
-  for node in $(seq 0 $((nodes - 1))); do
-    printf ' %s' "$({ du -sb "$work/node$node" 2>/dev/null || true; } | cut -f 1)" # files go while it looks
+start_all() {
+  pids=()
+  if [ "$nodes" = 1 ]; then
+    refuse_used_port "$sierra_port"
+    serve "$work/node0"
+  else
+    for node in 0 1 2; do start_node "$node"; done
+  fi
+  await_append "$sierra_port"
+}
+
+# Repeats a command until its reply has a text: the first order needs every node.
+insist() { # text, command
+  local wanted=$1 reply
+  shift
+  for _ in $(seq 120); do
+    reply=$(redis-cli -p "$sierra_port" "$@")
+    [[ $reply != *"$wanted"* ]] || return 0
+    sleep 1
   done
-  echo
+  echo "$*: $reply" >&2 && exit 1
+}
+
+append_for() { # minutes
+  local end=$((SECONDS + $1 * 60))
+  while [ "$SECONDS" -lt "$end" ]; do
+    sleep 2 &
+    measure "$sierra_port" -c 4 -P 50 -n $((2 * rate)) -r "$streams" \
+      EAPPEND telemetry-__rand_int__ Ms PAYLOAD "$(printf "%0${payload_bytes}d" 0)" >/dev/null || true
+    wait $!
+  done
+}
+
+# Adds a line to the sizes: the events that were ever stored, and the bytes of each node.
+stop_and_measure() {
+  local events=0 stream
+  for stream in $(seq -f 'telemetry-%012.0f' 0 $((streams - 1))); do
+    insist stream_id ETRIM "$stream" KEEP 1000
+    events=$((events + $(redis-cli -p "$sierra_port" ESVER "$stream") + 1))
+  done
+  until [ "$(redis-cli -p "$sierra_port" EERASED | sed -n '/^waiting$/{n;p;}' | grep -cx 0)" = "$nodes" ]; do sleep 2; done
+  await_merges "${pids[@]}"
+  kill "${pids[@]}"
+  wait "${pids[@]}" || true
+  echo "$events" $(du -sb "$work"/node? | cut -f 1) >>"$work/sizes"
 }
 
 require redis-cli redis-benchmark awk
 make_work_directory
 "$sierradb" --version >"$work/version.log"
 export SIERRA_ERASE_DELAY_MS=60000
-if [ "$nodes" = 1 ]; then
-  refuse_used_port "$sierra_port"
-  serve "$work/node0"
-else
-  for node in 0 1 2; do start_node "$node"; done
-fi
-await_append "$sierra_port"
-for _ in $(seq 60); do
-  reply=$(redis-cli -p "$sierra_port" ERETAIN 'telemetry-*' EVENTS 1000)
-  [ "$reply" != OK ] || break
-  sleep 1 # the first rule needs every node
-done
-[ "$reply" = OK ] || { echo "ERETAIN: $reply" >&2 && exit 1; }
-
-start=$SECONDS
-appends=0
-while [ $((SECONDS - start)) -lt $((minutes * 60)) ]; do
-  sleep 2 &
-  measure "$sierra_port" -c 4 -P 50 -n $((2 * rate)) -r "$streams" \
-    EAPPEND telemetry-__rand_int__ Ms PAYLOAD "$(printf "%0${payload_bytes}d" 0)" >/dev/null || continue
-  appends=$((appends + 2 * rate))
-  sample >>"$work/sizes"
-  wait $!
-done
+start_all
+insist OK ERETAIN 'telemetry-*' EVENTS 1000
+append_for 10
+stop_and_measure
+start_all
+append_for $((minutes - 10))
+stop_and_measure
 
 describe_machine
-echo "$appends appends in $minutes minutes; $(redis-cli -p "$sierra_port" XLEN telemetry-000000000000) events in the first stream"
 echo
-echo "| node | MB in minutes 10 to 20 | in the last ten | MB written in between | growth |"
+echo "| node | MB after 10 minutes | after $minutes | MB written in between | growth |"
 echo "|---|---:|---:|---:|---:|"
-awk -v last=$(((minutes - 10) * 60)) -v frame="$frame_bytes" '
-  $1 >= 600 && $1 < 1200 { early++; for (i = 2; i <= NF; i++) before[i] += $i }
-  $1 >= last { late++; for (i = 2; i <= NF; i++) after[i] += $i }
-  END {
-    written = (after[2] / late - before[2] / early) * frame
-    for (i = 3; i <= NF; i++) {
-      growth = (after[i] / late - before[i] / early) / written * 100
-      printf "| %d | %.1f | %.1f | %.0f | %.2f %% |\n", i - 3, before[i] / early / 1e6, after[i] / late / 1e6, written / 1e6, growth
+awk -v frame="$frame_bytes" '
+  NR == 1 { split($0, before) }
+  NR == 2 {
+    written = ($1 - before[1]) * frame
+    for (i = 2; i <= NF; i++) {
+      growth = ($i - before[i]) / written * 100
+      printf "| %d | %.1f | %.1f | %.0f | %.2f %% |\n", i - 2, before[i] / 1e6, $i / 1e6, written / 1e6, growth
       if (growth >= 1) grows = 1
     }
     exit grows
