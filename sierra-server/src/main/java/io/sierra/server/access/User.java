@@ -162,6 +162,12 @@ public record User(
         return hasPattern(stream.utf8(), stream.lengthBytes(), /* forWriting= */ true);
     }
 
+    /** Whether a right to append covers all streams with this prefix. */
+    public boolean mayAppendToAllWith(byte[] prefix) {
+        return streams.stream()
+                .anyMatch(pattern -> pattern.isForWriting() && pattern.names().matchesAll(prefix));
+    }
+
     private boolean hasPattern(byte[] streamId, int length, boolean forWriting) {
         for (int i = 0; i < streams.size(); i++) {
             NamePattern pattern = streams.get(i);

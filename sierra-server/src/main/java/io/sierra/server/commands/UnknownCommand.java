@@ -15,11 +15,14 @@ final class UnknownCommand {
     private static final String NO_VALUES = "there are only streams; EAPPEND appends an event";
 
     private static final String BY_TRIM = "ETRIM <stream_id> ALL deletes a stream for good";
+    private static final String BY_RULE =
+            "ERETAIN <stream_id|prefix*> DAYS <n> lets old events expire";
     private static final String NO_FLUSH =
             "ETRIM deletes one stream at a time; a test takes new stream ids, or a server of its"
                     + " own";
     private static final String ENTRIES_STAY =
-            "ERR entries stay: XACK is enough for a worker, EERASE erases contents for good";
+            "ERR entries stay: XACK is enough for a worker, XTRIM takes the oldest ones, EERASE"
+                    + " erases contents for good";
     private static final String NO_SCRIPTS = "ERR there are no scripts";
 
     /** Errors for commands that programs written for Redis's streams may send. */
@@ -41,6 +44,8 @@ final class UnknownCommand {
             Map.ofEntries(
                     Map.entry("DEL", BY_TRIM),
                     Map.entry("UNLINK", BY_TRIM),
+                    Map.entry("EXPIRE", BY_RULE),
+                    Map.entry("PEXPIRE", BY_RULE),
                     Map.entry("FLUSHDB", NO_FLUSH),
                     Map.entry("FLUSHALL", NO_FLUSH),
                     Map.entry("SET", NO_VALUES),

@@ -111,13 +111,20 @@ public final class Retention implements AutoCloseable {
                 rule.count() == 0 ? "" : " " + rule.count());
     }
 
-    /** Removes the rule with a pattern, if there is one: its streams follow a shorter one then. */
+    /**
+     * Removes the rule with a pattern: its streams follow a shorter one then.
+     *
+     * @throws RetentionException if there is none: after a slip in the pattern events go on to
+     *     expire
+     */
     public void remove(String pattern, @Nullable String user)
             throws IOException, RetentionException {
-        if (stored.latest().rules().has(pattern)) {
-            change("RuleRemoved", rules -> rules.without(pattern), user);
-            LOG.info("the rule for {} is removed", pattern);
+        if (!stored.latest().rules().has(pattern)) {
+            throw new RetentionException(
+                    "NOTFOUND there is no rule '%s': ERETAIN lists the rules".formatted(pattern));
         }
+        change("RuleRemoved", rules -> rules.without(pattern), user);
+        LOG.info("the rule for {} is removed", pattern);
     }
 
     private void change(String eventName, UnaryOperator<Rules> change, @Nullable String user)

@@ -84,11 +84,15 @@ final class Survey {
                 }
             }
         }
-        return "%s%d events of %d streams would go%s"
+        return "%s%s of %s would go%s"
                 .formatted(
                         pages.hasMore() ? "at least " : "",
-                        events,
-                        streams,
-                        kept == 0 ? " once they are %d days old".formatted(rule.count()) : "");
+                        counted(events, "event"),
+                        counted(streams, "stream"),
+                        kept == 0 ? " once they are " + counted(rule.count(), "day") + " old" : "");
+    }
+
+    private static String counted(long count, String noun) {
+        return count + " " + noun + (count == 1 ? "" : "s");
     }
 }

@@ -50,9 +50,9 @@ class AddEntriesTest extends ServedTest<RealServer> {
             EVAL x 0 | ERR there are no scripts
             evalsha x 0 | ERR there are no scripts
             SCRIPT LOAD x | ERR there are no scripts
-            xdel s 1-0 | ERR entries stay: XACK is enough for a worker, EERASE erases contents for good
-            XDELEX s IDS 1 1-0 | ERR entries stay: XACK is enough for a worker, EERASE erases contents for good
-            XACKDEL s g IDS 1 1-0 | ERR entries stay: XACK is enough for a worker, EERASE erases contents for good
+            xdel s 1-0 | ERR entries stay: XACK is enough for a worker, XTRIM takes the oldest ones, EERASE erases contents for good
+            XDELEX s IDS 1 1-0 | ERR entries stay: XACK is enough for a worker, XTRIM takes the oldest ones, EERASE erases contents for good
+            XACKDEL s g IDS 1 1-0 | ERR entries stay: XACK is enough for a worker, XTRIM takes the oldest ones, EERASE erases contents for good
             FLUSHDB | ERR unknown command 'FLUSHDB': ETRIM deletes one stream at a time; a test takes new stream ids, or a server of its own
             """;
 

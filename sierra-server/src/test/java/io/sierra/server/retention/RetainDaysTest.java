@@ -3,6 +3,7 @@ package io.sierra.server.retention;
 import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -146,6 +148,26 @@ class RetainDaysTest extends OneNodeTest {
         assertThat(calls.error(yesterdays)).contains("set the clock first");
         assertThat(calls.first("t-1")).isZero();
 
+        calls.ok(confirmation());
+        calls.awaitFirst("t-1", -1);
+    }
+
+    @Test
+    void storeFromAnOldBackup_holdsOrdersUntilTheTimeIsConfirmed(@TempDir Path home)
+            throws Exception {
+        calls.ok("ERETAIN t-* DAYS 3");
+        calls.append("t-1", 2);
+        endDay();
+        stop();
+        assertThat(CommandRun.of(home, "backup", "target", "--dir", "" + directory).exitCode())
+                .isZero();
+        assertThat(CommandRun.of(home, "restore", "target", "--dir", "new").exitCode()).isZero();
+        directory = home.resolve("new");
+        clock.shift(Duration.ofDays(30));
+        start();
+
+        assertThat(agedEnd(3)).isZero();
+        assertThat(calls.first("t-1")).isZero();
         calls.ok(confirmation());
         calls.awaitFirst("t-1", -1);
     }

@@ -104,6 +104,7 @@ class RetainTest extends OneNodeTest {
                                 + " go: if that is meant, put ALL after it");
         assertThat(calls.error("ERETAIN * DAYS 30"))
                 .contains("30 events of 3 streams would go once they are 30 days old");
+        assertThat(calls.error("ERETAIN * EVENTS 14")).contains("1 event of 1 stream would go");
         assertThat(calls.ok("ERETAIN").elements()).hasSize(1);
     }
 
@@ -134,7 +135,9 @@ class RetainTest extends OneNodeTest {
                         assertThat(calls.error("ERETAIN " + words))
                                 .startsWith("INVALIDARG")
                                 .contains(error));
-        calls.ok("ERETAIN t-* REMOVE");
+        assertThat(calls.error("ERETAIN größe* REMOVE"))
+                .startsWith("NOTFOUND there is no rule 'größe*'");
+        assertThat(calls.error("EXPIRE t-1 60")).contains("ERETAIN");
         calls.ok("MULTI");
         assertThat(calls.error("ERETAIN t-* DAYS 1")).contains("inside a transaction");
         assertThat(hasFeature()).isFalse();
@@ -146,6 +149,27 @@ class RetainTest extends OneNodeTest {
         calls.ok("AUTH writer any");
 
         assertThat(calls.error("ERETAIN t-* DAYS 1")).startsWith("NOPERM");
+    }
+
+    @Test
+    void user_needsToAppendToAllStreamsOfThePattern() {
+        calls.ok("ERETAIN audit FOREVER");
+        calls.ok("ACL SETUSER team on nopass %R~* ~客户-* ~größe +eretain");
+        calls.ok("AUTH team any");
+
+        for (String words :
+                List.of(
+                        "* ALL DAYS 1",
+                        "客* DAYS 1",
+                        "größe* DAYS 1",
+                        "t-1 EVENTS 1",
+                        "audit REMOVE")) {
+            assertThat(calls.error("ERETAIN " + words)).startsWith("NOPERM");
+        }
+        for (String words :
+                List.of("客户-* DAYS 1", "客户-a* DAYS 1", "größe EVENTS 1", "größe REMOVE")) {
+            calls.ok("ERETAIN " + words);
+        }
     }
 
     /** The second key is in the partition of the rules, which take the stream over there. */

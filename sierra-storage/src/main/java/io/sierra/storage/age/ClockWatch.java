@@ -50,6 +50,16 @@ public final class ClockWatch {
         this.segments = segments;
     }
 
+    /**
+     * Notes the last look of a store that is not open, such as a restored one.
+     *
+     * @param segments number of those that each bucket had then
+     */
+    public static void noteLook(Device device, Instant time, List<Integer> segments)
+            throws IOException {
+        new ClockNotes(time.toEpochMilli(), /* jumpMillis= */ 0, segments, List.of()).write(device);
+    }
+
     /** Reads the clock, and compares it with the last look. */
     synchronized ClockNotes look() throws IOException {
         ClockNotes last = notes();
@@ -75,7 +85,8 @@ public final class ClockWatch {
             LOG.warn(
                     "the clock has jumped by {} hours, or the node was off for so long, and says {}"
                         + " now: no event expires here by DAYS until `ERETAIN CLOCK <the date of"
-                        + " today>` confirms the time",
+                        + " today>` confirms the time; add CORRECTED if the clock was behind"
+                        + " before",
                     TimeUnit.MILLISECONDS.toHours(jump),
                     Instant.ofEpochMilli(now));
         }

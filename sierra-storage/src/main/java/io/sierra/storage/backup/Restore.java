@@ -2,6 +2,7 @@ package io.sierra.storage.backup;
 
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
+import io.sierra.storage.age.ClockWatch;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.io.Device;
@@ -13,7 +14,9 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -134,12 +137,27 @@ public final class Restore {
         for (int bucketId = 0; bucketId < manifest.store().bucketCount(); bucketId++) {
             damages.putAll(finishBucket(bucketId));
         }
+        if (store.features().contains(Features.EXPIRED)) {
+            noteTimeOfBackup();
+        }
         if (expiries.isEmpty()) {
             store.write(device);
         } else {
             finishWithExpiries();
         }
         return damages;
+    }
+
+    /**
+     * Lets the store count as off since the backup. Otherwise its rules by days, which may be
+     * outdated, would take the restored events at its first start.
+     */
+    private void noteTimeOfBackup() throws IOException {
+        List<Integer> segments = new ArrayList<>(Collections.nCopies(store.bucketCount(), 0));
+        for (SegmentCopy copy : manifest.segments()) {
+            segments.set(copy.bucketId(), copy.segmentNumber() + 1);
+        }
+        ClockWatch.noteLook(device, Instant.parse(manifest.finishedAt()), segments);
     }
 
     private void finishWithExpiries() throws IOException {

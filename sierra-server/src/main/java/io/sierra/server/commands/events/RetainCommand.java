@@ -1,5 +1,7 @@
 package io.sierra.server.commands.events;
 
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
@@ -17,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code ERETAIN [<stream_id|prefix*> [ALL] DAYS <n> | EVENTS <n> | FOREVER | ASKED | REMOVE]}:
@@ -54,6 +57,7 @@ public final class RetainCommand implements ServerCommand {
             return confirmTime(words, client);
         }
         Rule.requireValid(pattern);
+        requireRight(client.access().limits(), pattern);
         String user = client.access().userName();
         boolean isForAll = words.takeKeyword("ALL");
         if (words.takeKeyword("REMOVE")) {
@@ -77,6 +81,18 @@ public final class RetainCommand implements ServerCommand {
             retention.set(rule, user);
             return client::replyOk;
         };
+    }
+
+    /** Refuses a user who could not trim all these streams by hand; null has no limits. */
+    private static void requireRight(@Nullable User limits, String pattern) {
+        if (!pattern.endsWith("*")) {
+            StreamOrder.requireRight(limits, StreamId.of(pattern));
+        } else if (limits != null
+                && !limits.mayAppendToAllWith(
+                        pattern.substring(0, pattern.length() - 1)
+                                .getBytes(StandardCharsets.UTF_8))) {
+            throw new RefusedException(StreamOrder.NO_RIGHT);
+        }
     }
 
     /** Whether a rule follows: a stream may be called CLOCK. */

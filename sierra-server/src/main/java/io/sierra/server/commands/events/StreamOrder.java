@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record StreamOrder(
         StreamId streamId, PartitionKey key, @Nullable EventId id, String eventName) {
+    static final String NO_RIGHT = "NOPERM No permissions to access a key";
+
     private static final List<StreamId> OWN_STREAMS =
             List.of(Erasure.STREAM, StreamId.of("$users"));
 
@@ -93,7 +95,7 @@ public record StreamOrder(
     /** Refuses a user who may not append to a stream; null stands for one without limits. */
     static void requireRight(@Nullable User limits, StreamId stream) {
         if (limits != null && !limits.mayAppendTo(stream)) {
-            throw new RefusedException("NOPERM No permissions to access a key");
+            throw new RefusedException(NO_RIGHT);
         }
     }
 
