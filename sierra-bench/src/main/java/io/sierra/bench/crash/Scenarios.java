@@ -109,6 +109,10 @@ final class Scenarios {
                             Need.LINUX,
                             Need.POSTGRESQL),
                     Scenario.of(
+                            "workers",
+                            "SIGKILL of nodes and of workers that share streams",
+                            WorkersScenario::run),
+                    Scenario.of(
                             "first-record",
                             "the first erasure and long stream id beside nodes of earlier releases",
                             FirstRecordScenario::run),

@@ -9,4 +9,9 @@ final class ClusterCrashTest extends ShortScenarios {
     void clusterKeepsWhatItHasAcknowledged() throws Exception {
         run("cluster-kill", /* rounds= */ 2);
     }
+
+    @Test
+    void workersGetEachEntryAndStoreOneResult() throws Exception {
+        run("workers", /* rounds= */ 1);
+    }
 }
