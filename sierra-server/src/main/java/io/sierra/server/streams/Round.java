@@ -46,6 +46,16 @@ public final class Round {
         return unclaimed > 0 || (!claimed.contains(take.group()) && dueMillis(take) <= nowMillis);
     }
 
+    /** Whether a take would get new entries only, while its group has too many pending ones. */
+    public boolean isOverLimit(Take take) {
+        StreamGroup group = groups.group(take.group());
+        return group != null && roomIn(group) <= 0 && dueMillis(take) > nowMillis;
+    }
+
+    private long roomIn(StreamGroup group) {
+        return groups.maxPending() - group.pending().size();
+    }
+
     /** Time at which a take can claim a pending entry; {@link Long#MAX_VALUE} if it never can. */
     long dueMillis(Take take) {
         StreamGroup group = groups.group(take.group());
@@ -67,12 +77,20 @@ public final class Round {
         }
     }
 
-    /** Reads the entries for all takes, and so many more for each group. */
+    /** Reads the entries for all takes, as far as their groups have room, and so many more. */
     List<Offer> offers(long spare) throws IOException {
         List<Offer> offers = new ArrayList<>();
         for (Map.Entry<String, Limit> takes : wanted.entrySet()) {
-            long next = Objects.requireNonNull(groups.group(takes.getKey())).position().next();
-            offers.add(groups.stream().offer(takes.getKey(), next, takes.getValue(), spare));
+            StreamGroup group = Objects.requireNonNull(groups.group(takes.getKey()));
+            long room = roomIn(group);
+            if (room > 0) {
+                Limit limit =
+                        new Limit(
+                                Math.min(takes.getValue().count(), room), takes.getValue().size());
+                offers.add(
+                        groups.stream()
+                                .offer(takes.getKey(), group.position().next(), limit, spare));
+            }
         }
         return offers;
     }

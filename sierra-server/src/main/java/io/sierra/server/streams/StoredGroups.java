@@ -36,9 +36,13 @@ public final class StoredGroups {
     private final StoredLog log;
     private final ListsReader reader;
     private final long maxDeliveries;
+    private final long maxPending;
 
     /** Times of reads on this node that found nothing, and so are in no event. */
     private final Map<ConsumerName, Long> polledMillis = new HashMap<>();
+
+    /** Number of those times that were left when some were last forgotten. */
+    private int keptPolls;
 
     /** Snapshots of this node before which the log is still to be trimmed, the oldest first. */
     private final Deque<Written> untrimmed = new ArrayDeque<>();
@@ -49,11 +53,12 @@ public final class StoredGroups {
     private record ConsumerName(String group, String consumer) {}
 
     /** Loads the groups of a stream. */
-    StoredGroups(Node node, StreamId id, long maxDeliveries) throws IOException {
+    StoredGroups(Node node, StreamId id, long maxDeliveries, long maxPending) throws IOException {
         this.stream = StoredStream.find(node, id);
         this.log = new StoredLog(node, stream);
         this.reader = new ListsReader(stream.logId().toString(), log);
         this.maxDeliveries = maxDeliveries;
+        this.maxPending = maxPending;
         reader.catchUp();
     }
 
@@ -75,6 +80,11 @@ public final class StoredGroups {
     /** Whether claims pass over entries that are set aside. */
     public boolean setsAside() {
         return maxDeliveries > 0;
+    }
+
+    /** Number of pending entries at which a group gives out no new ones on this node. */
+    public long maxPending() {
+        return maxPending;
     }
 
     /** Applies what this node sees of the log. */
@@ -203,6 +213,9 @@ public final class StoredGroups {
     /** Notes a read of a consumer that needs no event. */
     public void onPoll(String group, String consumer, long nowMillis) {
         polledMillis.put(new ConsumerName(group, consumer), nowMillis);
+        if (polledMillis.size() > 2 * keptPolls) {
+            forgetPolls();
+        }
     }
 
     /** Time of a consumer's last request that this node knows of. */
@@ -213,13 +226,14 @@ public final class StoredGroups {
     }
 
     /** Forgets the reads of consumers that are gone. */
-    void forgetPolls() {
+    private void forgetPolls() {
         polledMillis
                 .keySet()
                 .removeIf(name -> {
                     StreamGroup group = group(name.group());
                     return group == null || !group.consumers().containsKey(name.consumer());
                 });
+        keptPolls = polledMillis.size();
     }
 
     /** Number of versions that a group has still to give out. */

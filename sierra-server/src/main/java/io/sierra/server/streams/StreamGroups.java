@@ -37,8 +37,15 @@ public final class StreamGroups implements AutoCloseable {
     /** Longest wait for fresh figures. */
     private static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /**
+     * Share of the memory for each pending entry. It takes a quarter of that, and as much again
+     * while a snapshot is compared; the rest is left for other groups.
+     */
+    private static final long PENDING_BYTES = 1024;
+
     private final Node node;
     private final long maxDeliveries;
+    private final long maxPending;
 
     /** A new task and the end of a thread both compute its entry, so no task is left behind. */
     private final Map<StreamId, StreamQueue> queues = new ConcurrentHashMap<>();
@@ -57,10 +64,12 @@ public final class StreamGroups implements AutoCloseable {
      * The groups of a node's store.
      *
      * @param maxDeliveries after which an entry is set aside; 0: never
+     * @param memoryBytes the node's limit, from which that of a group's pending entries follows
      */
-    public StreamGroups(Node node, long maxDeliveries) {
+    public StreamGroups(Node node, long maxDeliveries, long memoryBytes) {
         this.node = node;
         this.maxDeliveries = maxDeliveries;
+        this.maxPending = Math.ceilDiv(memoryBytes, PENDING_BYTES);
     }
 
     /** Hands a call to the thread of a stream, whose id {@link PendingStreams#canHaveGroups}. */
@@ -93,7 +102,7 @@ public final class StreamGroups implements AutoCloseable {
     }
 
     private StreamQueue begin(StreamId stream) {
-        StreamQueue queue = new StreamQueue(node, stream, maxDeliveries);
+        StreamQueue queue = new StreamQueue(node, stream, maxDeliveries, maxPending);
         threads.execute(() -> {
             do {
                 queue.work();

@@ -41,6 +41,7 @@ final class StreamQueue {
     private final Node node;
     private final StreamId id;
     private final long maxDeliveries;
+    private final long maxPending;
 
     /** Tasks of other threads. Connections bound how many calls they have under way. */
     private final BlockingQueue<Runnable> inbox = new LinkedBlockingQueue<>();
@@ -63,10 +64,11 @@ final class StreamQueue {
     /** A call, and its request or null. */
     private record Planned(GroupCall call, @Nullable GroupRequest request) {}
 
-    StreamQueue(Node node, StreamId id, long maxDeliveries) {
+    StreamQueue(Node node, StreamId id, long maxDeliveries, long maxPending) {
         this.node = node;
         this.id = id;
         this.maxDeliveries = maxDeliveries;
+        this.maxPending = maxPending;
         this.line = new Line(node, () -> inbox.add(() -> {}));
     }
 
@@ -138,9 +140,6 @@ final class StreamQueue {
     private void takeIn() {
         try {
             Runnable task = inbox.poll(calls.isEmpty() ? restMillis : 0, TimeUnit.MILLISECONDS);
-            if (task == null && calls.isEmpty() && restMillis > 0 && groups != null) {
-                groups.forgetPolls();
-            }
             while (task != null) {
                 task.run();
                 task = calls.size() < MAX_CALLS ? inbox.poll() : null;
@@ -179,7 +178,7 @@ final class StreamQueue {
     private StoredGroups load(boolean asksLeader) throws IOException {
         StoredGroups loaded = groups;
         if (loaded == null) {
-            loaded = new StoredGroups(node, id, maxDeliveries);
+            loaded = new StoredGroups(node, id, maxDeliveries, maxPending);
             groups = loaded;
         }
         if (asksLeader) {

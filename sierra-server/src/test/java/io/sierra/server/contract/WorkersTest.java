@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.streams.GroupStatus;
+import io.sierra.server.streams.StreamGroup;
 import io.sierra.server.streams.Unacknowledged;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
@@ -544,6 +545,67 @@ final class WorkersTest {
                     .isEqualTo(user.call("XPENDING nothing g").replace("nothing", "secret"));
             assertThat(user.call("XINFO GROUPS secret")).isEqualTo("-ERR no such key");
             assertThat(user.call("EXISTS secret")).isEqualTo(":0");
+        }
+    }
+
+    @Test
+    void groupThatNeverAcknowledges_getsNoMoreThanMemoryAllows() throws IOException {
+        try (RealServer own = new RealServer(settings -> settings.memoryBytes = 1 << 20);
+                Worker one = new Worker(own.connect())) {
+            for (int first = 0; first < 1100; first += 100) {
+                one.add("jobs", first, 100);
+            }
+            one.add("other", 0, 1);
+            one.call("XGROUP CREATE jobs g 0");
+            one.call("XGROUP CREATE other g 0");
+            String read = "XREADGROUP GROUP g a ";
+            assertThat(Worker.idsIn(one.ask(read + "STREAMS jobs >"))).hasSize(1024);
+
+            assertThat(one.call(read + "BLOCK 0 STREAMS jobs >"))
+                    .isEqualTo(
+                            "-OOM group 'g' of 'jobs' has 1024 pending entries, and"
+                                    + " limits.memory_bytes allows 1024: new ones come again after"
+                                    + " XACK");
+            assertThat(one.call(read + "STREAMS jobs other > >"))
+                    .isEqualTo("[[other [[1-0 [n 0]]]]]");
+            assertThat(Worker.idsIn(one.ask(read + "CLAIM 0 STREAMS jobs >"))).hasSize(1024);
+            assertThat(Worker.idsIn(one.ask(read + "COUNT 1 STREAMS jobs 0")))
+                    .containsExactly("1-0");
+
+            one.call("XACK jobs g 1-0");
+
+            assertThat(Worker.idsIn(one.ask(read + "STREAMS jobs >"))).containsExactly("1025-1024");
+        }
+    }
+
+    @Test
+    void readsOfConsumersThatAreGone_areForgottenWhileTheStreamIsBusy() throws IOException {
+        call("XGROUP SETID @ g $");
+        for (int i = 0; i < 10; i++) {
+            take("c" + i + " STREAMS @ >");
+            call("XGROUP DELCONSUMER @ g c" + i);
+        }
+
+        StreamGroup.Consumer first = new StreamGroup.Consumer("c0", 0, 0);
+        long seenMillis =
+                server.streamGroups().ask(StreamId.of(s), groups -> groups.seenMillis("g", first));
+        assertThat(seenMillis).isZero();
+    }
+
+    @Test
+    void blockedWorkerThatHasGone_takesNothing() throws Exception {
+        call("XGROUP SETID @ g $");
+        Worker gone = blocked("gone", "BLOCK 0 STREAMS @ >");
+        try (Worker next = blocked("next", "BLOCK 0 STREAMS @ >")) {
+            int clients = call("CLIENT LIST").split("\n", -1).length;
+            gone.close();
+            while (call("CLIENT LIST").split("\n", -1).length >= clients) {
+                Thread.sleep(1);
+            }
+
+            worker.add(s, 4, 1);
+
+            assertThat(Worker.idsIn(next.read())).containsExactly("5-4");
         }
     }
 

@@ -68,10 +68,14 @@ final class StreamTake implements GroupCall {
         if (group == null) {
             return null;
         }
-        GroupRequest request = isLook ? null : requestFor(round, group);
+        GroupRequest request = isLook || isOverLimit(round) ? null : requestFor(round, group);
         return request != null || group.consumers().containsKey(wish.consumer())
                 ? request
                 : new GroupRequest.AddConsumer(wish.group(), wish.consumer());
+    }
+
+    private boolean isOverLimit(Round round) {
+        return source.after() == null && round.isOverLimit(take);
     }
 
     /** The request that gets entries; null if there are none. */
@@ -120,6 +124,17 @@ final class StreamTake implements GroupCall {
             fail(
                     WorkerCommand.noGroup(source.stream(), wish.group()).text()
                             + " in XREADGROUP with GROUP option");
+            return;
+        }
+        if (!isLook && isOverLimit(round) && round.hasEntryFor(take)) {
+            fail(
+                    ("OOM group '%s' of '%s' has %d pending entries, and limits.memory_bytes allows"
+                                    + " %d: new ones come again after XACK")
+                            .formatted(
+                                    wish.group(),
+                                    source.stream(),
+                                    group.pending().size(),
+                                    round.groups().maxPending()));
             return;
         }
         round.groups().onPoll(wish.group(), wish.consumer(), round.nowMillis());
