@@ -80,11 +80,9 @@ final class ConsumerConnection {
         return null;
     }
 
-    /** The event that this consumer has; null if there is none. */
+    /** The first event that this consumer has; null if there is none. */
     @Nullable PendingEntry own() throws IOException {
-        List<PendingEntry> own =
-                PendingEntry.listOf(call("XPENDING", stream, group, "-", "+", 1, consumer));
-        return own.isEmpty() ? null : own.get(0);
+        return firstOf(call("XPENDING", stream, group, "-", "+", 1, consumer));
     }
 
     /**
@@ -98,11 +96,25 @@ final class ConsumerConnection {
                 call("XPENDING", stream, group, "IDLE", settings.claimMillis, start, "+", count));
     }
 
+    /** An event as it is now, if this consumer has it; else null. */
+    private @Nullable PendingEntry own(PendingEntry entry) throws IOException {
+        return firstOf(call("XPENDING", stream, group, entry.id(), entry.id(), 1, consumer));
+    }
+
+    private static @Nullable PendingEntry firstOf(RespValue pending) throws IOException {
+        List<PendingEntry> entries = PendingEntry.listOf(pending);
+        return entries.isEmpty() ? null : entries.get(0);
+    }
+
     /** Takes an event that is due; null if another worker was faster. */
     @Nullable PendingEntry claim(PendingEntry entry) throws IOException {
+        PendingEntry now = firstOf(call("XPENDING", stream, group, entry.id(), entry.id(), 1));
+        if (now == null || now.isSetAside()) {
+            return null; // XCLAIM would bring back what was set aside since the look
+        }
         RespValue claimed =
                 call("XCLAIM", stream, group, consumer, settings.claimMillis, entry.id());
-        return elementsOf(claimed).isEmpty() ? null : own();
+        return elementsOf(claimed).isEmpty() ? null : own(entry);
     }
 
     /** Reads an event with its place in the partition, which entries lack; null if it is gone. */
@@ -124,7 +136,30 @@ final class ConsumerConnection {
                 in.skip();
             }
         }
-        return event;
+        return event == null ? readById(entry) : event;
+    }
+
+    /** Reads an event of a stream with a partition key of its own, which ESCAN would need. */
+    private @Nullable StoredEvent readById(PendingEntry entry) throws IOException {
+        for (RespValue found : elementsOf(call("XRANGE", stream, entry.id(), entry.id()))) {
+            List<RespValue> fields = elementsOf(elementsOf(found).get(1));
+            for (int i = 0; i + 1 < fields.size(); i += 2) {
+                if (fields.get(i).toString().equals("event_id")) {
+                    return readById(fields.get(i + 1).toString());
+                }
+            }
+        }
+        return null;
+    }
+
+    private @Nullable StoredEvent readById(String eventId) throws IOException {
+        server.write(List.of("EGET", eventId));
+        server.flush();
+        if (server.reader().peek() == '%') {
+            return StoredEvent.read(server.reader());
+        }
+        accepted(server.reader().read());
+        return null;
     }
 
     /** Asks the stream's leader, which a node that is cut off cannot. */
@@ -173,7 +208,7 @@ final class ConsumerConnection {
 
     /** Makes an event due for any worker after a pause, which is not longer than a claim's. */
     void retryAfter(PendingEntry entry, long pauseMillis) throws IOException {
-        if (own() == null) {
+        if (own(entry) == null) {
             return; // another worker has claimed it, and may have set it aside
         }
         call(

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.Appended;
+import io.sierra.client.EventTypes;
+import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.RefusedException;
 import io.sierra.client.SierraClient;
@@ -22,8 +24,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -190,6 +196,81 @@ class WorkersTest {
 
         assertThat(results(orders)).containsExactly("for 0");
         assertThat(pending()).isEmpty();
+    }
+
+    @Test
+    void streamWithAKeyOfItsOwn_isHandled() throws InterruptedException {
+        UUID key = UUID.fromString("0194d0f0-0000-7000-8000-000000000001");
+        client.command("EAPPEND", "größe", "Placed", "PARTITION_KEY", key, "PAYLOAD", "x").join();
+        BlockingQueue<Recorded<RawEvent>> events = new LinkedBlockingQueue<>();
+
+        try (Subscription _ =
+                client.store(EventTypes.raw()).workers(GROUP).stream("größe")
+                        .forEach(events::add)) {
+            assertThat(events.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                    .extracting(stored -> stored.event().name())
+                    .isEqualTo("Placed");
+        }
+    }
+
+    /** Gives so many events to the consumer {@code dead} an hour ago; returns their ids. */
+    private List<RespValue> abandon(int count) {
+        append(orders, count);
+        client.command("XGROUP", "CREATE", IN, GROUP, 0).join();
+        client.command("XREADGROUP", "GROUP", GROUP, "dead", "STREAMS", IN, ">").join();
+        List<RespValue> ids = pending().stream().map(entry -> fieldOf(entry, 0)).toList();
+        ids.forEach(id -> claim("dead", id, "IDLE", 3_600_000));
+        return ids;
+    }
+
+    private void claim(Object consumer, RespValue id, String option, long value) {
+        client.command("XCLAIM", IN, GROUP, consumer, 0, id, option, value, "JUSTID").join();
+    }
+
+    private static RespValue fieldOf(RespValue entry, int index) {
+        return ((RespValue.Array) entry).elements().get(index);
+    }
+
+    @Test
+    void eventThatIsSetAsideAfterTheLook_isNotClaimed() {
+        RespValue second = abandon(2).get(1);
+        Appended last = append(orders, 1);
+        long before = ((RespValue.Int) client.command("XLEN", "$pending-" + IN).join()).value();
+
+        finish(
+                workers.forEach(stored -> {
+                    if (stored.version() == 0) {
+                        client.command("XNACK", IN, GROUP, "FATAL", "IDS", 1, second).join();
+                    }
+                }),
+                last);
+
+        // A claim and a take with their acknowledgements, the XNACK, and the worker's leaving.
+        assertThat(client.command("XLEN", "$pending-" + IN).join())
+                .isEqualTo(new RespValue.Int(before + 6));
+    }
+
+    /** A take whose outcome was unknown may be stored later, so a worker can have two events. */
+    @Test
+    void workerWithASecondEvent_leavesAloneTheFirstOnceAnotherHasIt() {
+        List<RespValue> ids = abandon(2);
+        claim("dead", ids.get(1), "IDLE", 0);
+        Appended last = append(orders, 1);
+
+        finish(
+                workers.claimAfter(Duration.ofMinutes(10))
+                        .forEach(stored -> {
+                            got.add(stored.version());
+                            if (got.size() == 1) {
+                                claim(fieldOf(pending().getFirst(), 1), ids.get(1), "IDLE", 0);
+                                claim("other", ids.getFirst(), "IDLE", 0);
+                                throw new IOException("late");
+                            }
+                        }),
+                last);
+
+        assertThat(got).containsExactly(0L, 2L);
+        assertThat(fieldOf(pending().getFirst(), 1)).hasToString("other");
     }
 
     @Test
