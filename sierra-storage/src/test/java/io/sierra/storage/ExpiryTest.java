@@ -8,6 +8,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.bucket.EraseNotes;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.erase.Erasure;
@@ -221,6 +222,29 @@ final class ExpiryTest {
             carryOut(store);
             store.append(event(SENSOR, 2, ExpectedVersion.any()));
             assertThat(versions(store, SENSOR)).containsExactly(3L, 4L, 5L);
+        }
+    }
+
+    @Test
+    void startWithoutNotes_doesNotKeepAllOrdersThatWereEverGiven() throws IOException {
+        int orders = 1_200;
+        try (EventStore store = open()) {
+            for (int i = 1; i <= orders; i++) {
+                append(store, SENSOR, 1);
+                store.trim(SENSOR, i);
+            }
+            carryOut(store);
+            append(store, SENSOR, 2);
+            store.trim(SENSOR, orders + 1);
+        }
+        EraseNotes.forget(disk, 0);
+        nowMillis += 2 * HOUR;
+
+        try (EventStore store = open()) {
+            assertThat(store.eraseStatus(null).waiting()).isEqualTo(1_000 + 1);
+            assertThat(versions(store, SENSOR)).containsExactly(orders + 1L);
+            carryOut(store);
+            assertThat(versions(store, SENSOR)).containsExactly(orders + 1L);
         }
     }
 

@@ -7,10 +7,12 @@ import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
+import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -176,12 +178,28 @@ final class Eraser implements AutoCloseable {
                                     openSegment,
                                     event.timestampNanos(),
                                     payload);
-                    if (erasure != null) {
+                    if (erasure != null && !isLongDone(erasure, reader)) {
                         onConfirmed(erasure);
                     }
                     return true;
                 });
         return true;
+    }
+
+    /**
+     * Whether a start can leave an order out. Without its notes, as after a restore, it meets all
+     * that were ever given: rules give more than the heap holds.
+     */
+    private boolean isLongDone(Erasure order, BucketReader reader) {
+        long ageMillis = files.clock().millis() - TimeUnit.NANOSECONDS.toMillis(order.timeNanos());
+        if (!(order.expiry() instanceof Expiry.Trim)
+                || ageMillis < files.eraseDelayMillis()
+                || !waiting.areMany()) {
+            return false;
+        }
+        try (FrameCursor cursor = reader.cursor()) {
+            return lookups.isCarriedOut(order, cursor);
+        }
     }
 
     private EraseNotes notes() {

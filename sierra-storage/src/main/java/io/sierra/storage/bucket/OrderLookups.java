@@ -6,7 +6,9 @@ import io.sierra.storage.erase.GoneRuns;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.Set;
 import java.util.function.IntFunction;
@@ -53,6 +55,49 @@ final class OrderLookups {
                 wanted = found.firstInSegment() - 1;
             }
         }
+    }
+
+    /**
+     * Whether the files have none of the events that an order trims; false if that is not known.
+     * One look into each segment tells: an order is carried out for all of it at once.
+     */
+    boolean isCarriedOut(Erasure trim, FrameCursor cursor) {
+        try {
+            for (Erasure part : trim.byStream()) {
+                StreamKey key = StreamKey.of(part.streamId(), part.partitionId());
+                FoundEvent found = new FoundEvent();
+                long version =
+                        index.lastStreamVersionUpTo(
+                                key.high(), key.low(), part.lastVersion(), found);
+                while (version >= part.firstVersion()) {
+                    if (hasEventOf(part, cursor.moveToUnlessGone(found.location()))) {
+                        return false;
+                    }
+                    version =
+                            index.lastStreamVersionUpTo(
+                                    key.high(), key.low(), found.firstInSegment() - 1, found);
+                }
+            }
+            return damage.apply(trim.partitionId()) == null;
+        } catch (IOException _) {
+            return false; // its batch tells what is wrong
+        }
+    }
+
+    /** Whether a frame has an event of the order's stream that is not marked as expired. */
+    private static boolean hasEventOf(Erasure order, @Nullable FrameReader frame) {
+        if (frame == null) {
+            return false;
+        }
+        frame.rewindEvents();
+        while (frame.nextEvent()) {
+            if (frame.hasStreamId(order.streamId().utf8())
+                    && frame.streamVersion() <= order.lastVersion()
+                    && !frame.isExpired()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Segment of the last sequence up to this one; -1 if there is none. */

@@ -45,6 +45,12 @@ final class WaitingOrders {
      */
     private static final int MANY_EXPIRIES = 10_000;
 
+    /**
+     * Orders that a start takes without a look: those of a batch that a crash has ended are among
+     * the first.
+     */
+    private static final int MAX_UNLOOKED = 1_000;
+
     private static final int NUMBER_BITS = 48;
 
     /**
@@ -103,6 +109,11 @@ final class WaitingOrders {
     /** Whether readers follow no confirmed order. */
     boolean isEmpty() {
         return confirmed.isEmpty();
+    }
+
+    /** Whether a start should look into the files before it takes a further one. */
+    boolean areMany() {
+        return confirmed.count() >= MAX_UNLOOKED;
     }
 
     boolean hasExpiries() {
