@@ -92,7 +92,6 @@ final class FakeReader implements EventReader {
                 visitor);
     }
 
-    /** Ignores the grouping. */
     /** Lists only the streams of groups of workers, of which it has none. */
     @Override
     public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
@@ -102,6 +101,7 @@ final class FakeReader implements EventReader {
                 : EventReader.super.listStreams(range, count, watermarks);
     }
 
+    /** Ignores the grouping. */
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
