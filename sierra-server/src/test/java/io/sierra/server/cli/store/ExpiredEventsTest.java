@@ -54,7 +54,7 @@ final class ExpiredEventsTest {
 
     @Test
     void restore_tellsTheOrdersThatItGivesAgain() throws IOException {
-        String first = run("backup", "target", "--dir", "data").split("[ :]")[1];
+        String first = run("backup", "target", "--dir", "data").split("[ :]", -1)[1];
         expire();
         run("backup", "target", "--dir", "data");
 
