@@ -30,6 +30,9 @@ final class StreamSource extends Source {
 
     @Published private volatile long next;
 
+    /** Watermark at which {@link #next} was last known to be the end of the stream. */
+    private long endWatermark = UNKNOWN;
+
     /** Search for the version that it begins at, if a time was given. */
     private final @Nullable TimeSearch search;
 
@@ -95,6 +98,7 @@ final class StreamSource extends Source {
         }
         if (next == UNKNOWN) {
             next = reader.streamVersion(streamId, partitionKey, pinnedWatermark) + 1;
+            endWatermark = pinnedWatermark;
         }
         return true;
     }
@@ -129,8 +133,9 @@ final class StreamSource extends Source {
                         Long.MAX_VALUE,
                         watermark,
                         noting);
-        if (!hasMore && !hasAny[0]) {
+        if (!hasMore && !hasAny[0] && watermark != endWatermark) {
             next = Math.max(position(), end(reader, watermark));
+            endWatermark = watermark;
         }
         return hasMore;
     }
