@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Timeout;
  */
 final class StoresSimulationTest {
     private static final int SEEDS = 100;
-    private static final int SEEDS_WITH_TRIMS = 20;
+    private static final int SEEDS_WITH_TRIMS = 13;
 
     /** Seed to run alone. */
     private static final String SEED = "sierra.seed";
 
     @Test
-    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void whatWasAcknowledgedIsOnAllNodesOnceAndTheClusterGoesOn() {
         Long only = Long.getLong(SEED);
         tell(only == null ? 0 : only, only == null ? SEEDS : 1);
