@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Disks that are set back to old copies, as on machines restored from snapshots. Nobody can promise
@@ -46,6 +47,7 @@ final class OldDisks {
 
     /** Puts some of the copies back, and starts these nodes and others again, one by one. */
     void setBack() throws IOException {
+        tellLeftOut();
         List<SimulatedServer> stopped = new ArrayList<>();
         for (SimulatedServer server : servers) {
             MemoryDevice copy = world.isOneIn(3) ? null : copies.get(server);
@@ -66,6 +68,25 @@ final class OldDisks {
         pass(RECOVERY);
         for (int id = 0; id < world.partitioning().partitionCount(); id++) {
             compare(id);
+        }
+    }
+
+    /**
+     * Tells replicas that were removed and lack that entry, as servers do every two seconds (M4).
+     * With an old disk they would be a majority of the voters that they know.
+     */
+    private void tellLeftOut() {
+        List<SimulatedProcess> running =
+                servers.stream().map(SimulatedServer::process).filter(Objects::nonNull).toList();
+        for (SimulatedProcess leader : running) {
+            for (int id = 0; id < world.partitioning().partitionCount(); id++) {
+                PartitionView view = leader.viewOf(id);
+                if (leader.self().equals(view.leader())) {
+                    for (SimulatedProcess other : running) {
+                        other.onLeadersView(id, view);
+                    }
+                }
+            }
         }
     }
 

@@ -360,6 +360,14 @@ final class SimulatedProcess {
                         >= store.replicatedLogs().configurationIndex(partitionId);
     }
 
+    /** Passes on what the leader of a partition tells all nodes about its voters. */
+    void onLeadersView(int partitionId, PartitionView leaders) {
+        if (leaders.confirmedIndex() >= leaders.configurationIndex()
+                && !leaders.voters().contains(self)) {
+            replicas.onLeftOut(partitionId, leaders.configurationIndex());
+        }
+    }
+
     Member self() {
         return self;
     }
