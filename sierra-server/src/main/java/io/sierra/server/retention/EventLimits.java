@@ -6,6 +6,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ListedStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -21,6 +22,9 @@ import java.util.Objects;
  * is looked at when it gets its 1250th event, its 1500th and so on, and then loses those before
  * version 250, 500 and so on. What came before the rules or the leadership is found by one pass
  * over the list of streams. For one thread.
+ *
+ * <p>Orders stay for ever, so a partition rests after it got some: one order then takes all that a
+ * busy stream got meanwhile.
  */
 final class EventLimits {
     /** Events of one partition in one step: some milliseconds of work. */
@@ -32,10 +36,17 @@ final class EventLimits {
     private final Node node;
     private final Orders orders;
     private final Trims trims;
+    private final long restNanos;
     private final byte[] name = new byte[StreamId.MAX_LENGTH_BYTES];
 
     /** First sequence of each partition that was not looked at. */
     private final long[] next;
+
+    /** Partitions that got orders since they last rested. */
+    private final BitSet ordered = new BitSet();
+
+    /** Time at which the last rest of each partition ends. */
+    private final long[] restEndNanos;
 
     /** Partitions whose streams wait for a pass. */
     private final BitSet unpassed = new BitSet();
@@ -46,11 +57,13 @@ final class EventLimits {
     private final Map<Rule, StreamPages> pass = new LinkedHashMap<>();
     private Rules rules = Rules.NONE;
 
-    EventLimits(Node node, Orders orders, Trims trims) {
+    EventLimits(Node node, Orders orders, Trims trims, Duration rest) {
         this.node = node;
         this.orders = orders;
         this.trims = trims;
         this.next = new long[node.partitioning().partitionCount()];
+        this.restNanos = rest.toNanos();
+        this.restEndNanos = new long[next.length];
         Arrays.fill(next, NOT_LED);
     }
 
@@ -71,9 +84,10 @@ final class EventLimits {
         trims.beginBatch();
         Failures failures = new Failures();
         boolean hasMore = false;
+        long now = System.nanoTime();
         for (int id = 0; id < next.length; id++) {
             int partitionId = id;
-            if (next[id] != NOT_LED && orders.hasRoom(id)) {
+            if (next[id] != NOT_LED && now - restEndNanos[id] >= 0 && orders.hasRoom(id)) {
                 hasMore |= failures.attempt(() -> followEvents(partitionId));
             }
         }
@@ -89,6 +103,7 @@ final class EventLimits {
                 passing.clear(id);
             } else if (next[id] == NOT_LED) {
                 next[id] = node.reader().watermark(id);
+                restEndNanos[id] = System.nanoTime();
                 unpassed.set(id);
             }
         }
@@ -120,6 +135,11 @@ final class EventLimits {
         }
         if (orders.give(rules, found)) {
             next[partitionId] = end;
+            ordered.set(partitionId, ordered.get(partitionId) || !found.isEmpty());
+        }
+        if (next[partitionId] == watermark && ordered.get(partitionId)) {
+            ordered.clear(partitionId);
+            restEndNanos[partitionId] = System.nanoTime() + restNanos;
         }
         return end < watermark;
     }

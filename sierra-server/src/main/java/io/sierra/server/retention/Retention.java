@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
 public final class Retention implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
+    /** Pauses between two rounds of orders for the rules by events in one partition. */
+    private static final int PAUSES_FOR_EVENTS = 30;
+
     /** Pauses between two looks at the streams of groups. */
     private static final int PAUSES_FOR_GROUPS = 60;
 
@@ -77,7 +80,9 @@ public final class Retention implements AutoCloseable {
         this.stored = new StoredRules(node);
         this.orders = new Orders(node, stored);
         Trims trims = new Trims(node, workers);
-        this.limits = new EventLimits(node, orders, trims);
+        this.limits =
+                new EventLimits(
+                        node, orders, trims, options.pause().multipliedBy(PAUSES_FOR_EVENTS));
         this.groups =
                 new GroupStates(
                         node, orders, trims, options.pause().multipliedBy(PAUSES_FOR_GROUPS));

@@ -7,6 +7,7 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.Reply;
 import io.sierra.storage.Features;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,22 @@ class RetainTest extends OneNodeTest {
         calls.awaitFirst("größe-1", 10);
         assertThat(calls.orders("StreamTrimmed", PARTITIONS)).hasSize(3);
         await("all are counted", () -> calls.gone(0) == 80);
+    }
+
+    @Test
+    void events_busyStream_getsOneOrderForEachRest() throws Exception {
+        Duration rest = Duration.ofMillis(600); // 30 pauses of a test's server
+        calls.ok("ERETAIN 客户-* EVENTS 8");
+        long start = System.nanoTime();
+        for (int i = 0; i < 20; i++) {
+            calls.append("客户-1", 8);
+            Thread.sleep(25); // lets the rules look after each excess
+        }
+        calls.awaitFirst("客户-1", 152);
+
+        int rests = (int) Duration.ofNanos(System.nanoTime() - start).dividedBy(rest);
+        // One order begins the first rest, and the pass over the streams may give another.
+        assertThat(calls.orders("StreamTrimmed", PARTITIONS)).hasSizeLessThanOrEqualTo(rests + 2);
     }
 
     @Test
