@@ -94,4 +94,8 @@ awk -v frame="$frame_bytes" '
       if (growth >= 1) grows = 1
     }
     exit grows
-  }' "$work/sizes"
+  }' "$work/sizes" || {
+  echo && echo "The largest files, in KB:"
+  (cd "$work" && find node? -type f -exec du -k {} + | sort -rn | sed -n 1,15p)
+  exit 1
+}

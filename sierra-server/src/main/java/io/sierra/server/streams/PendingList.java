@@ -5,12 +5,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Pending entries of a group: by version, by consumer and by time. */
+/**
+ * Pending entries of a group: by version, by consumer and by time. New entries get the last two
+ * orders only when somebody asks for one of them, since most are acknowledged before.
+ */
 public final class PendingList {
     /** Most due entries that are sorted; among more, a walk by version soon finds enough. */
     private static final int MAX_SORTED = 1000;
@@ -28,6 +32,9 @@ public final class PendingList {
 
     private final NavigableSet<Pending> setAside = new TreeSet<>(LONGEST_IDLE_FIRST);
 
+    /** Version up to which entries are in the orders by consumer and by time, inclusive. */
+    private long lastLinked = -1;
+
     /** Number of entries, those that are set aside included. */
     public int size() {
         return byVersion.size();
@@ -35,11 +42,13 @@ public final class PendingList {
 
     /** Number of entries that are set aside. */
     public int setAsideCount() {
+        linkNew();
         return setAside.size();
     }
 
     /** So many of the entries that are set aside, those that have waited longest. */
     List<Entry> firstSetAside(int count) {
+        linkNew();
         return setAside.stream().limit(count).map(Pending::entry).toList();
     }
 
@@ -50,6 +59,7 @@ public final class PendingList {
 
     /** The entries of a consumer by version; not to be changed. */
     public NavigableMap<Long, Pending> of(String consumer) {
+        linkNew();
         return byConsumer.getOrDefault(consumer, Collections.emptyNavigableMap());
     }
 
@@ -76,6 +86,7 @@ public final class PendingList {
 
     /** The entry that follows one by idle time, or the first one; null if there is none. */
     private @Nullable Pending after(@Nullable Pending last, boolean withSetAside) {
+        linkNew();
         Pending next = after(last, inTurn);
         Pending aside = withSetAside ? after(last, setAside) : null;
         return aside != null && (next == null || LONGEST_IDLE_FIRST.compare(aside, next) < 0)
@@ -119,13 +130,25 @@ public final class PendingList {
 
     /** Adds an entry, in place of any of its version. */
     void put(Pending pending) {
-        Long version = pending.version();
-        unlink(byVersion.put(version, pending));
+        unlink(byVersion.put(pending.version(), pending));
+        if (pending.version() <= lastLinked) {
+            link(pending);
+        }
+    }
+
+    private void linkNew() {
+        if (!byVersion.isEmpty() && byVersion.lastKey() > lastLinked) {
+            byVersion.tailMap(lastLinked, /* inclusive= */ false).values().forEach(this::link);
+            lastLinked = byVersion.lastKey();
+        }
+    }
+
+    private void link(Pending pending) {
         (pending.isSetAside() ? setAside : inTurn).add(pending);
         if (pending.consumer() != null) {
             byConsumer
                     .computeIfAbsent(pending.consumer(), _ -> new TreeMap<>())
-                    .put(version, pending);
+                    .put(pending.version(), pending);
         }
     }
 
@@ -142,12 +165,13 @@ public final class PendingList {
     }
 
     private void unlink(@Nullable Pending old) {
-        if (old == null) {
+        if (old == null || old.version() > lastLinked) {
             return;
         }
         (old.isSetAside() ? setAside : inTurn).remove(old);
         if (old.consumer() != null) {
-            NavigableMap<Long, Pending> own = of(old.consumer());
+            NavigableMap<Long, Pending> own =
+                    Objects.requireNonNull(byConsumer.get(old.consumer()));
             own.remove(old.version());
             if (own.isEmpty()) {
                 byConsumer.remove(old.consumer());
