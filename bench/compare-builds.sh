@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Whether appends are as fast as in another build: both servers in turns, each time on an empty directory. Ends with 1
-# if this build has less than 0.97 of the other one's appends in the median of the pairs: a machine that others use gets
+# Whether appends, reads and starts are as fast as in another build: both servers in turns, each time on an empty directory.
+# Ends with 1 if this build has less than 0.97 of the other one's rate in the median of the pairs: a machine that others use gets
 # slower and faster, and the two of a pair see about the same of it.
 #
 #   git worktree add ../before COMMIT
@@ -21,6 +21,18 @@ append() { # pipelined requests, number of appends
     EAPPEND 'stream-__rand_int__' UserCreated PAYLOAD "$payload" | cut -d ' ' -f 1
 }
 
+scan() { # events of a page, number of pages
+  measure "$sierra_port" -c 50 -n "$2" -r 1000 ESCAN 'stream-__rand_int__' - + COUNT "$1" | cut -d ' ' -f 1
+}
+
+# Prints starts a minute.
+start() { # directory
+  local begin=$EPOCHREALTIME
+  launch "$1"
+  until redis-cli -p "$sierra_port" PING >/dev/null 2>&1; do kill -0 "$server" && sleep 0.01 || exit 1; done
+  awk -v begin="$begin" -v end="$EPOCHREALTIME" 'BEGIN { print 60 / (end - begin) }'
+}
+
 run() { # name of the build, launcher
   local store=$work/$1-$pair
   sierradb=$2
@@ -30,6 +42,10 @@ run() { # name of the build, launcher
   append 1 "$appends" >/dev/null
   append 1 "$appends" >>"$work/$1-P1"
   append 16 $((appends * 8)) >>"$work/$1-P16"
+  scan 10 $((appends * 4)) >/dev/null
+  scan 10 $((appends * 2)) >>"$work/$1-scan"
+  stop
+  start "$store" >>"$work/$1-start"
   stop
   rm -rf "$store"
 }
@@ -55,15 +71,15 @@ done
 
 describe_machine
 echo
-echo "| appends/s, 50 connections | before | now | now / before |"
+echo "| 50 connections | before | now | now / before |"
 echo "|---|---:|---:|---:|"
 slow=0
-for pipelined in 1 16; do
-  old=$(median <"$work/before-P$pipelined")
-  new=$(median <"$work/now-P$pipelined")
-  ratio=$(paste "$work/before-P$pipelined" "$work/now-P$pipelined" | awk '{ print $2 / $1 }' | median)
-  awk -v p="$pipelined" -v o="$old" -v n="$new" -v ratio="$ratio" -v least="$least" 'BEGIN {
-    printf "| P=%d | %.0f | %.0f | %.2f |\n", p, o, n, ratio
+for row in "P1 appends/s" "P16 appends/s, 16 under way each" "scan pages of 10 events/s" "start starts a minute"; do
+  old=$(median <"$work/before-${row%% *}")
+  new=$(median <"$work/now-${row%% *}")
+  ratio=$(paste "$work"/{before,now}-"${row%% *}" | awk '{ print $2 / $1 }' | median)
+  awk -v title="${row#* }" -v o="$old" -v n="$new" -v ratio="$ratio" -v least="$least" 'BEGIN {
+    printf "| %s | %.0f | %.0f | %.2f |\n", title, o, n, ratio
     exit ratio < least }' || slow=1
 done
 exit $slow
