@@ -20,6 +20,8 @@ final class Mapping extends RefCounted {
     /** Written before {@link #segment}. */
     private @Nullable PackedTable pieces;
 
+    @Published private volatile @Nullable SlowPages slowPages;
+
     @Published private volatile boolean forgotten;
     @Published private volatile boolean outdated;
     @Published private volatile long lastUse;
@@ -60,6 +62,19 @@ final class Mapping extends RefCounted {
     /** Places of the pieces if the file is packed. To be asked after {@link #load}. */
     @Nullable PackedTable pieces() {
         return pieces;
+    }
+
+    /** Its pages, for a file on slow storage. To be asked after {@link #load}; may wait. */
+    SlowPages slowPages() {
+        SlowPages known = slowPages;
+        if (known == null || known.isStale()) {
+            known = new SlowPages(bytes());
+            if (pieces != null) {
+                pieces.fetch(known);
+            }
+            slowPages = known;
+        }
+        return known;
     }
 
     /** Gives a reference back; true if it was the last one. */

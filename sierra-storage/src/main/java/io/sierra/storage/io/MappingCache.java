@@ -253,6 +253,11 @@ public final class MappingCache implements AutoCloseable {
             return mapping.pieces();
         }
 
+        /** Its pages, to be fetched before they are read if the file is on slow storage. */
+        public SlowPages slowPages() {
+            return mapping.slowPages();
+        }
+
         /** Whether the file was {@linkplain #invalidate forgotten} since, as it has changed. */
         public boolean isOutdated() {
             return mapping.isOutdated();

@@ -191,6 +191,11 @@ public final class PackedTable {
                 lengthBytes);
     }
 
+    /** Waits until a table that is {@linkplain #in in place} is in memory. */
+    void fetch(SlowPages pages) {
+        pages.fetch(entries, 0, entries.byteSize());
+    }
+
     /** Length of the file with its zeros. */
     long lengthBytes() {
         return lengthBytes;

@@ -41,6 +41,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
 
+    /** Whether the segment is archived, so that no page may be read before it is fetched. */
+    private boolean isInArchive;
+
     /** Pieces of the segment's file if it is packed. */
     private @Nullable PackedTable pieces;
 
@@ -203,6 +206,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (frame == null || frame.segment().segmentNumber() != segmentNumber) {
             var _ = moveToUnlessGone(locations[next]);
         }
+        if (isInArchive) {
+            return;
+        }
         MemorySegment data = Objects.requireNonNull(lease).segment();
         MappedPages.throwPendingError(); // of the look-up of the locations
         try {
@@ -250,7 +256,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     private FrameReader openSegment(int segmentNumber) throws IOException {
         close();
-        if (archived.areIn(segmentNumber)) {
+        isInArchive = archived.areIn(segmentNumber);
+        if (isInArchive) {
             SharedThreads.requireNone();
         }
         DataFile file = files.of(segmentNumber);
@@ -258,6 +265,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
         FrameReader reader =
                 new FrameReader(file.segment(), file.description(), newLease.segment());
         lease = newLease;
+        if (isInArchive) {
+            reader.fetchFrom(newLease.slowPages());
+        }
         pieces = newLease.pieces();
         piece = -1;
         judgedPlace = -1;

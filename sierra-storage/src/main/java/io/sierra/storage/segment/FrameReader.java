@@ -3,6 +3,7 @@ package io.sierra.storage.segment;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.io.SlowPages;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -45,6 +46,9 @@ public final class FrameReader {
 
     /** Null until it is needed; most readers never need it. */
     private @Nullable StreamIds streamIds;
+
+    /** Null unless the file is on slow storage. */
+    private @Nullable SlowPages slowPages;
 
     private SegmentId segment;
     private final String file;
@@ -110,6 +114,11 @@ public final class FrameReader {
         isBeforeZeros = true;
     }
 
+    /** Has the pages of each frame fetched before it {@linkplain #look looks} at them. */
+    public void fetchFrom(SlowPages pages) {
+        slowPages = pages;
+    }
+
     /** Name of the file, for people. */
     public String file() {
         return file;
@@ -143,7 +152,20 @@ public final class FrameReader {
 
     /** Moves to this offset and returns the finding there. */
     public Verdict look(long fileOffset) {
+        if (slowPages != null) {
+            return fetchAndLook(fileOffset, slowPages);
+        }
         return lookAtHeader(fileOffset) < 0 ? Verdict.NO_FRAME : lookAtBody();
+    }
+
+    private Verdict fetchAndLook(long fileOffset, SlowPages pages) {
+        pages.fetch(data, fileOffset - base, HEADER_BYTES);
+        long lengthBytes = lookAtHeader(fileOffset);
+        if (lengthBytes < 0) {
+            return Verdict.NO_FRAME;
+        }
+        pages.fetch(data, frame, lengthBytes);
+        return lookAtBody();
     }
 
     /** Returns the finding here if {@link #lookAtHeader} has found a header. */
