@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -73,13 +74,14 @@ final class HiddenEvents {
 
     /** Rows of the streams that orders may concern; none if they are too many. */
     private Set<Row> concerned(Rows rows) throws IOException {
-        if (orders.trimmedStreams().size() > MAX_STREAMS) return Set.of();
+        List<StreamId> trimmed = orders.trimmedStreams(MAX_STREAMS + 1);
+        if (trimmed.size() > MAX_STREAMS) return Set.of();
         Set<Row> found = new HashSet<>();
         for (String prefix : orders.expiringPrefixes()) {
             byte[] bytes = prefix.getBytes(StandardCharsets.UTF_8);
             add(rows, bytes, new StreamRange(bytes, Row.NO_NAME)::hasPrefix, found);
         }
-        for (StreamId stream : orders.trimmedStreams()) {
+        for (StreamId stream : trimmed) {
             add(rows, stream.utf8(), name -> Arrays.equals(name, stream.utf8()), found);
         }
         return found.size() > MAX_STREAMS ? Set.of() : found;

@@ -3,6 +3,7 @@ package io.sierra.storage.erase;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -117,7 +118,7 @@ public final class Erasures {
 
     /** Whether one of them may let events of a stream expire. */
     public boolean mayExpire(StreamId stream, int partitionId) {
-        return trimmed.streams().contains(stream)
+        return trimmed.has(stream)
                 || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
                         .anyMatch(order -> order.covers(stream));
     }
@@ -127,9 +128,9 @@ public final class Erasures {
         return !trimmed.isEmpty() || !prefixes.isEmpty();
     }
 
-    /** Streams that they trim; a view. */
-    public Set<StreamId> trimmedStreams() {
-        return trimmed.streams();
+    /** Streams that they trim, so many at most. */
+    public List<StreamId> trimmedStreams(int limit) {
+        return trimmed.streams(limit);
     }
 
     /** Prefixes whose events they let expire. */

@@ -1,10 +1,9 @@
 package io.sierra.storage.erase;
 
 import io.sierra.protocol.id.StreamId;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +15,28 @@ import org.jspecify.annotations.Nullable;
 final class ErasuresByStream {
     private static final int MAX_LISTED = 8;
 
-    private final Map<StreamId, Orders> streams = new ConcurrentHashMap<>();
+    private final Map<Name, Orders> streams = new ConcurrentHashMap<>();
+
+    /**
+     * Key of a stream. Readers look up each event, and the id's own hash costs a SHA-1. Being
+     * comparable keeps the map fast when names are chosen to collide.
+     */
+    private record Name(StreamId id) implements Comparable<Name> {
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Name name && id.equals(name.id);
+        }
+
+        @Override
+        public int hashCode() {
+            return Arrays.hashCode(id.utf8());
+        }
+
+        @Override
+        public int compareTo(Name other) {
+            return Arrays.compare(id.utf8(), other.id.utf8());
+        }
+    }
 
     /**
      * Orders of one stream.
@@ -30,7 +50,8 @@ final class ErasuresByStream {
 
     /** Returns whether it is new. */
     boolean add(Erasure order) {
-        Orders known = streams.getOrDefault(order.streamId(), Orders.NONE);
+        Name name = new Name(order.streamId());
+        Orders known = streams.getOrDefault(name, Orders.NONE);
         if (known.listed.stream().anyMatch(other -> isSame(other, order))) {
             return false;
         }
@@ -39,27 +60,28 @@ final class ErasuresByStream {
         }
         if (known.listed.size() < MAX_LISTED) {
             List<Erasure> listed = Stream.concat(known.listed.stream(), Stream.of(order)).toList();
-            streams.put(order.streamId(), new Orders(listed, null));
+            streams.put(name, new Orders(listed, null));
         } else {
             ErasuresOfStream more = new ErasuresOfStream();
             more.add(order);
-            streams.put(order.streamId(), new Orders(known.listed, more));
+            streams.put(name, new Orders(known.listed, more));
         }
         return true;
     }
 
     /** Returns whether it was there. */
     boolean remove(Erasure order) {
-        Orders known = streams.getOrDefault(order.streamId(), Orders.NONE);
+        Name name = new Name(order.streamId());
+        Orders known = streams.getOrDefault(name, Orders.NONE);
         List<Erasure> listed =
                 known.listed.stream().filter(other -> !isSame(other, order)).toList();
         boolean isFound =
                 listed.size() < known.listed.size()
                         || (known.more != null && known.more.remove(order));
         if (listed.isEmpty() && (known.more == null || known.more.isEmpty())) {
-            streams.remove(order.streamId());
+            streams.remove(name);
         } else {
-            streams.put(order.streamId(), new Orders(listed, known.more));
+            streams.put(name, new Orders(listed, known.more));
         }
         return isFound;
     }
@@ -76,14 +98,19 @@ final class ErasuresByStream {
         return streams.isEmpty();
     }
 
-    /** Streams that they name; a view. */
-    Set<StreamId> streams() {
-        return Collections.unmodifiableSet(streams.keySet());
+    /** Whether they name a stream. */
+    boolean has(StreamId stream) {
+        return streams.containsKey(new Name(stream));
+    }
+
+    /** Streams that they name, so many at most. */
+    List<StreamId> streams(int limit) {
+        return streams.keySet().stream().limit(limit).map(Name::id).toList();
     }
 
     /** Whether one of them names this event. */
     boolean concern(StreamId stream, int partitionId, long version, long sequence) {
-        Orders known = streams.getOrDefault(stream, Orders.NONE);
+        Orders known = streams.getOrDefault(new Name(stream), Orders.NONE);
         for (int i = 0; i < known.listed.size(); i++) {
             if (known.listed.get(i).concerns(partitionId, version, sequence)) {
                 return true;
