@@ -4,12 +4,19 @@ import io.sierra.protocol.id.StreamId;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Appends since the start that asked for a stream to be trimmed, in vain. Their programs expect a
  * short stream, so the operator has to learn that it grows. Any thread.
  */
 public final class UntrimmedStreams {
+    private static final Logger LOG = LoggerFactory.getLogger(UntrimmedStreams.class);
+
+    /** Streams that the log names; INFO names none, since its users may not read all streams. */
+    private static final int MAX_LOGGED = 20;
+
     /** Streams that are told apart; further ones count only as appends. */
     private static final int MAX_STREAMS = 10_000;
 
@@ -19,8 +26,13 @@ public final class UntrimmedStreams {
     /** Counts an append. */
     public void add(StreamId stream) {
         appends.increment();
-        if (!streams.contains(stream) && streams.size() < MAX_STREAMS) {
-            streams.add(stream);
+        boolean isNew =
+                !streams.contains(stream) && streams.size() < MAX_STREAMS && streams.add(stream);
+        if (isNew && streams.size() <= MAX_LOGGED) {
+            LOG.info(
+                    "stream {} is not trimmed as XADD asks: that takes a rule ERETAIN <pattern>"
+                            + " ASKED",
+                    stream);
         }
     }
 

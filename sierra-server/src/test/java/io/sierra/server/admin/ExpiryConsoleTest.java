@@ -103,8 +103,10 @@ final class ExpiryConsoleTest {
     @Test
     void rules_areAddedAndRemoved_afterAQuestion() throws IOException {
         String pattern = "<b>grö*";
+        client.callWithText("XADD", "客户", "MAXLEN", "5", "*", "a", "1");
         browser.open(server.page() + "#/retention");
         browser.await(".empty:not([hidden])", "No rules");
+        browser.await(".untrimmed:not([hidden])", "in vain to trim 1 stream;");
 
         browser.type(".rule [name=pattern]", "$users");
         choose(".rule select", "forever");

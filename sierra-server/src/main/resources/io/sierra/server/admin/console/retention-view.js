@@ -1,4 +1,5 @@
 import {choice, element, emptiness, failure, field} from './dom.js';
+import {fieldsOf} from './info.js';
 import {Question, nameInput, named} from './question.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
@@ -17,6 +18,7 @@ export class RetentionView {
     #session;
     #repetition = new Repetition(() => this.#look(), LOOK_MILLIS);
     #said = element('p', {class: 'said', role: 'status'});
+    #untrimmed = element('p', {class: 'warning untrimmed', hidden: true});
     #none = emptiness('No rules', element('p', {}, 'Events stay until somebody trims their stream.'));
     #rules = new Table('Rules', ['Streams', 'Keep', ['Events gone'], 'Oldest event', 'Change']);
     #pattern = nameInput({name: 'pattern', required: true, placeholder: 'telemetry-*'});
@@ -36,7 +38,7 @@ export class RetentionView {
         }}, field('Stream, or a prefix and *', this.#pattern), field('Keep', this.#kind), this.#countField,
             element('button', {}, 'Add rule …'));
         this.element = element('section', {class: 'page', 'aria-labelledby': 'retention-title'},
-            element('h1', {id: 'retention-title'}, 'Retention'), this.#said,
+            element('h1', {id: 'retention-title'}, 'Retention'), this.#said, this.#untrimmed,
             this.#none, this.#rules.element, this.#form, this.#problem);
         this.#none.hidden = true;
         this.#showKind();
@@ -70,9 +72,18 @@ export class RetentionView {
             this.#rules.show(this.#known.map((rule) => [element('bdi', {}, rule.pattern), keptBy(rule), count(rule.gone),
                 rule.oldest === null ? '' : time(rule.oldest),
                 element('button', {type: 'button', class: 'link', click: () => this.#askToRemove(rule.pattern)}, 'Remove …')]));
+            await this.#showUntrimmed();
         } catch (problem) {
             this.#said.replaceChildren(failure(problem, () => this.#look()));
         }
+    }
+
+    async #showUntrimmed() {
+        const info = await this.#session.call('INFO', 'stats').catch(() => ''); // a user may lack the right
+        const streams = Number(fieldsOf(info).get('untrimmed_streams') ?? 0);
+        this.#untrimmed.hidden = streams === 0;
+        this.#untrimmed.textContent = `Since this node started, XADD has asked in vain to trim ${counted(streams, 'stream')}; `
+            + 'its log names the first ones. They grow unless a rule keeps them “until XADD asks”.';
     }
 
     async #askToAdd() {
