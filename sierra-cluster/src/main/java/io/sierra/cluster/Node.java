@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +71,20 @@ public interface Node extends AutoCloseable {
     /** Finds the latest end of a partition, and lets readers here see up to it. Never blocks. */
     default void findLatestEnd(int partitionId, LatestEnd receiver) {
         receiver.found(reader().watermark(partitionId), null);
+    }
+
+    /**
+     * Blocks until readers here see all of a partition that is confirmed anywhere.
+     *
+     * @return null, or why its end cannot be found
+     */
+    default @Nullable Failure awaitLatestEnd(int partitionId) {
+        if (seesLatest()) {
+            return null;
+        }
+        CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
+        findLatestEnd(partitionId, (_, failure) -> found.complete(failure));
+        return found.join();
     }
 
     /**

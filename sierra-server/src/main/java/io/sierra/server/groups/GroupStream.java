@@ -18,7 +18,6 @@ import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -99,13 +98,9 @@ final class GroupStream {
     }
 
     static void findLatest(Node node, int partitionId) throws GroupException {
-        if (!node.seesLatest()) {
-            CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
-            node.findLatestEnd(partitionId, (_, failure) -> found.complete(failure));
-            Failure failure = found.join();
-            if (failure != null) {
-                throw new GroupException(failure);
-            }
+        Failure failure = node.awaitLatestEnd(partitionId);
+        if (failure != null) {
+            throw new GroupException(failure);
         }
     }
 

@@ -14,7 +14,6 @@ import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
@@ -64,16 +63,8 @@ final class StoredRules {
 
     /** Reads all changes that were acknowledged anywhere before this call. */
     RuleState latest() throws IOException, RetentionException {
-        findLatestEnd();
+        requireNone(node.awaitLatestEnd(partitionId));
         return refresh();
-    }
-
-    private void findLatestEnd() throws RetentionException {
-        if (!node.seesLatest()) {
-            CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
-            node.findLatestEnd(partitionId, (_, failure) -> found.complete(failure));
-            requireNone(found.join());
-        }
     }
 
     private static void requireNone(@Nullable Failure failure) throws RetentionException {
@@ -132,7 +123,7 @@ final class StoredRules {
     void change(String eventName, UnaryOperator<RuleState> change, @Nullable String user)
             throws IOException, RetentionException {
         for (int i = 0; i < MAX_ATTEMPTS; i++) {
-            findLatestEnd();
+            requireNone(node.awaitLatestEnd(partitionId));
             Known before = read();
             RuleState changed = change.apply(before.state);
             if (changed.rules().all().size() > Rules.MAX_RULES) {

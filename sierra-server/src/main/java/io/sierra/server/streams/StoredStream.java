@@ -16,9 +16,7 @@ import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A stream with groups and their log, up to one watermark of their partition. Used by one thread.
@@ -90,13 +88,9 @@ public final class StoredStream {
 
     /** Waits until readers of a node see all that is confirmed of a partition. */
     static void awaitLatest(Node node, int partitionId) {
-        if (!node.seesLatest()) {
-            CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
-            node.findLatestEnd(partitionId, (_, failure) -> found.complete(failure));
-            Failure failure = found.join();
-            if (failure != null) {
-                throw new RefusedException(failure);
-            }
+        Failure failure = node.awaitLatestEnd(partitionId);
+        if (failure != null) {
+            throw new RefusedException(failure);
         }
     }
 

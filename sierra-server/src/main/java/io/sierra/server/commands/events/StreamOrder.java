@@ -24,7 +24,6 @@ import io.sierra.storage.read.EventView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -132,7 +131,11 @@ public record StreamOrder(
     /** Stores the order, whatever the user's rights; null if there is nothing to do. Blocks. */
     public @Nullable Stored store(Node node, String user, Maker maker) throws IOException {
         int partitionId = node.partitioning().partitionOf(key);
-        awaitLatestEnd(node, partitionId);
+        // The order would leave out acknowledged events that readers here do not see yet.
+        Failure unknownEnd = node.awaitLatestEnd(partitionId);
+        if (unknownEnd != null) {
+            throw new RefusedException(unknownEnd);
+        }
         EventReader reader = node.reader();
         Stored earlier = id == null ? null : find(id, reader);
         if (earlier != null) {
@@ -165,19 +168,6 @@ public record StreamOrder(
                 yield first;
             }
         };
-    }
-
-    /** Waits until readers here see all acknowledged events: the order would leave out others. */
-    private static void awaitLatestEnd(Node node, int partitionId) {
-        if (node.seesLatest()) {
-            return;
-        }
-        CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
-        node.findLatestEnd(partitionId, (_, failure) -> found.complete(failure));
-        Failure failure = found.join();
-        if (failure != null) {
-            throw new RefusedException(failure);
-        }
     }
 
     /** Finds the order that was stored with this id, for a client that repeats it. */
