@@ -299,7 +299,12 @@ final class Eraser implements AutoCloseable {
             return false;
         }
         SegmentId segment = files.segment(bucketId, next);
-        SegmentReplacer.Outcome outcome = replacer.replace(segment, batch.erasures(), partitionIds);
+        SegmentReplacer.Outcome outcome =
+                replacer.replace(
+                        segment,
+                        batch.erasures(),
+                        partitionIds,
+                        waiting.isLate(files.clock().millis()));
         if (outcome.isIndexStale()) {
             index.renew(next);
         }

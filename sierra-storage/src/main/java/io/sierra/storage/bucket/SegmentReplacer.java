@@ -96,13 +96,15 @@ final class SegmentReplacer {
      * Writes a segment again if it has something to erase.
      *
      * @param partitionIds of the bucket
+     * @param isLate whether to work without rests: appends would fill the disk otherwise
      */
-    Outcome replace(SegmentId segment, Erasures orders, List<Integer> partitionIds)
+    Outcome replace(SegmentId segment, Erasures orders, List<Integer> partitionIds, boolean isLate)
             throws IOException {
+        BooleanSupplier isUrgent = isLate ? () -> true : isClosed;
         try (BucketArchive.Hold _ = archive.hold(segment.segmentNumber(), isClosed)) {
             Outcome outcome;
             try {
-                outcome = erase(segment, orders, partitionIds);
+                outcome = erase(segment, orders, partitionIds, isUrgent);
             } catch (CorruptSegmentException e) {
                 outcome = Outcome.passed(String.valueOf(e.getMessage()));
             }
@@ -111,7 +113,11 @@ final class SegmentReplacer {
         }
     }
 
-    private Outcome erase(SegmentId segment, Erasures orders, List<Integer> partitionIds)
+    private Outcome erase(
+            SegmentId segment,
+            Erasures orders,
+            List<Integer> partitionIds,
+            BooleanSupplier isUrgent)
             throws IOException {
         SegmentEnd end = files.endOf(segment);
         if (end == null || !end.hasDataEnd()) {
@@ -122,7 +128,7 @@ final class SegmentReplacer {
         ReplacedEntries.Found dead =
                 files.features().has(Features.REPLICAS)
                         ? ReplacedEntries.in(
-                                PacedReading.search(segment, open(segment), isClosed),
+                                PacedReading.search(segment, open(segment), isUrgent),
                                 end,
                                 partitionIds)
                         : ReplacedEntries.Found.NOTHING;
@@ -134,13 +140,13 @@ final class SegmentReplacer {
                 new SegmentEraser(segment, orders::erase, dead.offsets()::contains)
                         .expiring(orders::expire, runs)
                         .passingDamage()
-                        .restingUnless(isClosed);
+                        .restingUnless(isUrgent);
         boolean isNeeded =
                 eraser.isNeeded(open(segment), end.dataEnd())
                         || isMostlyUnused(segment, end.dataEnd());
         if (isNeeded) {
             archive.beforeErasing(segment.segmentNumber());
-            write(eraser, segment, end.dataEnd(), orders);
+            write(eraser, segment, end.dataEnd(), orders, isUrgent);
         }
         // Always: an attempt before this one may have got no further than the new name.
         files.mappings().invalidate(segment.dataFile());
@@ -160,7 +166,12 @@ final class SegmentReplacer {
     }
 
     /** Writes the new file, and gives it the name of the old one. */
-    private void write(SegmentEraser eraser, SegmentId segment, long dataEnd, Erasures orders)
+    private void write(
+            SegmentEraser eraser,
+            SegmentId segment,
+            long dataEnd,
+            Erasures orders,
+            BooleanSupplier isUrgent)
             throws IOException {
         try {
             eraser.writePacked(
@@ -169,7 +180,7 @@ final class SegmentReplacer {
                     TimeUnit.MILLISECONDS.toNanos(files.clock().millis()),
                     files.device(),
                     temporaryPath,
-                    () -> isClosed.getAsBoolean() ? WritePace.PROMPT : WritePace.STEADY);
+                    () -> isUrgent.getAsBoolean() ? WritePace.PROMPT : WritePace.STEADY);
             eraser.verify(files.device().openForReading(temporaryPath), dataEnd);
             if (orders.hasExpiries()) {
                 catalogue.get().beforeExpiry(segment.segmentNumber(), orders, isClosed);

@@ -51,6 +51,9 @@ final class WaitingOrders {
      */
     private static final int MAX_UNLOOKED = 1_000;
 
+    /** Time that a batch may always take before it is late, however short the delay. */
+    private static final long MIN_BATCH_MILLIS = 60_000;
+
     private static final int NUMBER_BITS = 48;
 
     /**
@@ -148,6 +151,20 @@ final class WaitingOrders {
             }
         }
         return false;
+    }
+
+    /**
+     * Whether events expire faster than they go: the batch under way has taken a whole delay, and
+     * further expiries have become due meanwhile.
+     */
+    synchronized boolean isLate(long nowMillis) {
+        return isInBatch
+                && nowMillis - lastExpiryMillis > Math.max(delayMillis, MIN_BATCH_MILLIS)
+                && waiting.values().stream()
+                        .anyMatch(next ->
+                                next.order.expiry() != null
+                                        && lastExpiryMillis < next.dueMillis
+                                        && next.dueMillis <= nowMillis);
     }
 
     /** Notes that all of them are durable, and may be part of the next batch. */

@@ -75,6 +75,22 @@ final class WaitingOrdersTest {
     }
 
     @Test
+    void batchThatTakesADelay_isLate_onceFurtherExpiriesAreDue() {
+        trim(NOW - HOUR);
+        waiting.onDurable();
+        List<Erasure> batch = waiting.nextBatch(NOW);
+        waiting.onBegin(/* hasExpiries= */ true, NOW);
+        assertThat(waiting.isLate(NOW + 2 * HOUR)).isFalse();
+
+        trim(NOW - HOUR / 2);
+
+        assertThat(waiting.isLate(NOW + HOUR)).isFalse();
+        assertThat(waiting.isLate(NOW + HOUR + 1)).isTrue();
+        waiting.onEnd(batch, Map.of(), NOW + 2 * HOUR);
+        assertThat(waiting.isLate(NOW + 2 * HOUR)).isFalse();
+    }
+
+    @Test
     void expiryFromAClockThatWasAhead_waitsForOneDelay() {
         Erasure ahead = trim(NOW + 1_000 * HOUR);
 
