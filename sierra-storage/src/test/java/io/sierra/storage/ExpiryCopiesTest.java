@@ -31,6 +31,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,7 +63,13 @@ final class ExpiryCopiesTest {
     }
 
     /** Reads a store as a server shows it. */
-    private record Server(EventStore store) implements EventBackup.Source {
+    private static class Server implements EventBackup.Source {
+        private final EventStore store;
+
+        Server(EventStore store) {
+            this.store = store;
+        }
+
         @Override
         public void read(int partitionId, long first, long end, EventBackup.Receiver receiver)
                 throws IOException {
@@ -99,12 +106,16 @@ final class ExpiryCopiesTest {
     }
 
     private BackupManifest backUpEvents(StoreWithOrders source, long end) throws IOException {
+        return backUpEvents(new Server(source.store), end);
+    }
+
+    private BackupManifest backUpEvents(Server source, long end) throws IOException {
         try (BackupTarget open = BackupTarget.openOrCreate(target, OF_EVENTS.storeId())) {
             return EventBackup.make(
                             OF_EVENTS,
                             List.of(end),
                             /* isOfOneInstant= */ true,
-                            new Server(source.store),
+                            source,
                             open,
                             BackupListener.NONE,
                             nextTime())
@@ -189,6 +200,38 @@ final class ExpiryCopiesTest {
             store.fill(1);
             assertThat(stateOf(restore(backUpEvents(store, store.end()), /* isAsItWas= */ false)))
                     .isEqualTo(store.state());
+        }
+    }
+
+    @ParameterizedTest(name = "written again: {0}")
+    @ValueSource(booleans = {false, true})
+    void backupOfEvents_takesALaterInstant_ifAStreamIsTrimmedMeanwhile(boolean isCarriedOut)
+            throws IOException {
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(3);
+            store.trim(TRIMMED, 1);
+            long end = store.end();
+            store.fill(1);
+            store.trim(RULED, store.head(RULED));
+            store.trim(SNAPSHOTS, store.head(SNAPSHOTS));
+            if (isCarriedOut) {
+                store.fill(8);
+                store.carryOut();
+            }
+            Server server =
+                    new Server(store.store) {
+                        @Override
+                        public EventBackup.Cut cutAgain() {
+                            return new EventBackup.Cut(
+                                    Set.of(), List.of(store.end()), /* isOfOneInstant= */ true);
+                        }
+                    };
+
+            BackupManifest manifest = backUpEvents(server, end);
+
+            assertThat(stateOf(restore(manifest, /* isAsItWas= */ false)).streams())
+                    .isEqualTo(store.state().streams());
+            assertThat(manifest.isOfOneInstant()).isTrue();
         }
     }
 

@@ -12,6 +12,7 @@ import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -33,8 +34,15 @@ import org.jspecify.annotations.Nullable;
  * be the same: a store that was restored and then went another way needs another target.
  *
  * <p>Gone frames stand for the events that have expired, see {@link EventGaps}.
+ *
+ * <p>An order after the end may hide events before it for the sake of newer ones: the position of a
+ * group, a snapshot, the last version of a stream. The backup would have neither. So it goes on to
+ * a later cut then, in all partitions: a position must not be ahead of the events.
  */
 public final class EventBackup {
+    /** Limit for a store in which events expire as soon as they are stored. */
+    private static final int MAX_CUTS = 5;
+
     private final MetaFile store;
     private final Source source;
     private final BackupTarget target;
@@ -42,6 +50,24 @@ public final class EventBackup {
 
     /** Features that what was copied needs; the node that was asked may not have them yet. */
     private final Set<String> needed = new TreeSet<>();
+
+    /** Partitions in which orders after the present cut may have made gaps before it. */
+    private final List<Overtaken> overtaken = new ArrayList<>();
+
+    /**
+     * A partition that is copied up to the cut.
+     *
+     * @param orderedEnd exclusive end of its last order to expire
+     */
+    private record Overtaken(Transactions transactions, EventGaps gaps, long orderedEnd) {}
+
+    /**
+     * A later end of a backup.
+     *
+     * @param features that the store has by then
+     * @param ends exclusive, by partition
+     */
+    public record Cut(Set<String> features, List<Long> ends, boolean isOfOneInstant) {}
 
     private EventBackup(
             MetaFile store, Source source, BackupTarget target, BackupListener listener) {
@@ -78,6 +104,11 @@ public final class EventBackup {
          */
         default void readOrders(int partitionId, long first, Receiver receiver)
                 throws IOException {}
+
+        /** The ends after all events that are acknowledged by now; null if it cannot tell. */
+        default @Nullable Cut cutAgain() throws IOException {
+            return null;
+        }
     }
 
     /** Takes one event after the other. */
@@ -148,31 +179,34 @@ public final class EventBackup {
         if (previous != null) {
             needed.addAll(previous.store().features());
         }
-        List<Long> copied = new ArrayList<>(ends);
+        Cut copied;
+        List<BucketCopy> buckets = new ArrayList<>();
         List<SegmentCopy> copies = new ArrayList<>();
         List<PartitionEnd> partitions = new ArrayList<>();
         int copiedFiles = 0;
         long copiedBytes = 0;
-        for (int bucketId = 0; bucketId < store.bucketCount(); bucketId++) {
-            try (BucketCopy bucket =
-                    new BucketCopy(
-                            target,
-                            store,
-                            bucketId,
-                            copiesOf(previous, bucketId),
-                            clock.millis(),
-                            listener)) {
-                for (int id = bucketId; id < store.partitionCount(); id += store.bucketCount()) {
-                    copied.set(id, copy(id, ends.get(id), bucket));
-                }
+        try (Closeable _ = () -> close(buckets)) {
+            for (int id = 0; id < store.bucketCount(); id++) {
+                buckets.add(
+                        new BucketCopy(
+                                target,
+                                store,
+                                id,
+                                copiesOf(previous, id),
+                                clock.millis(),
+                                listener));
+            }
+            copied = copyAll(new Cut(store.features(), ends, isOfOneInstant), buckets);
+            for (BucketCopy bucket : buckets) {
                 copies.addAll(bucket.finish());
                 copiedFiles += bucket.copiedFiles();
                 copiedBytes += bucket.copiedBytes();
             }
         }
         for (int id = 0; id < store.partitionCount(); id++) {
-            if (copied.get(id) > 0) {
-                partitions.add(new PartitionEnd(id, copied.get(id), copied.get(id) - 1));
+            long end = copied.ends().get(id);
+            if (end > 0) {
+                partitions.add(new PartitionEnd(id, end, end - 1));
             }
         }
         MetaFile meta = store;
@@ -184,11 +218,53 @@ public final class EventBackup {
                         target.nextId(start),
                         meta,
                         clock.instant().toString(),
-                        isOfOneInstant && copied.equals(ends),
+                        copied.isOfOneInstant(),
                         copies,
                         partitions);
         target.write(manifest);
         return new Backup.Result(manifest, copiedFiles, copiedBytes);
+    }
+
+    private static void close(List<BucketCopy> buckets) throws IOException {
+        for (BucketCopy bucket : buckets) {
+            bucket.close();
+        }
+    }
+
+    /** Copies all partitions; returns their ends in the backup, which may be later ones. */
+    private Cut copyAll(Cut first, List<BucketCopy> buckets) throws IOException {
+        Cut cut = first;
+        for (int cuts = 1; ; cuts++) {
+            overtaken.clear();
+            for (int id = 0; id < store.partitionCount(); id++) {
+                BucketCopy bucket = buckets.get(id % buckets.size());
+                copy(id, cut.ends().get(id), bucket, cuts == 1 ? bucket.lastEventOf(id) : null);
+            }
+            Cut later = overtaken.isEmpty() || cuts == MAX_CUTS ? null : source.cutAgain();
+            if (later == null) {
+                return copyUpToOrders(cut);
+            }
+            needed.addAll(later.features());
+            cut = later;
+        }
+    }
+
+    /** Goes on where a partition ends with gone frames: without an order they count as damage. */
+    private Cut copyUpToOrders(Cut cut) throws IOException {
+        List<Long> ends = new ArrayList<>(cut.ends());
+        for (Overtaken partition : overtaken) {
+            Transactions transactions = partition.transactions;
+            long orderedEnd = partition.orderedEnd;
+            if (transactions.awaitsOrder) {
+                int id = transactions.partitionId;
+                source.read(id, ends.get(id), orderedEnd, partition.gaps);
+                partition.gaps.handOn(orderedEnd);
+                transactions.flush();
+                var _ = noteLaterOrders(id, orderedEnd, transactions.bucket);
+                ends.set(id, orderedEnd);
+            }
+        }
+        return new Cut(cut.features(), ends, cut.isOfOneInstant() && ends.equals(cut.ends()));
     }
 
     /** The newest backup that is whole, on which this one builds; null if there is none. */
@@ -205,8 +281,14 @@ public final class EventBackup {
                 : manifest.segments().stream().filter(c -> c.bucketId() == bucketId).toList();
     }
 
-    /** Copies a partition; returns its exclusive end in the backup, which may be a later one. */
-    private long copy(int partitionId, long end, BucketCopy bucket) throws IOException {
+    /**
+     * Copies a partition up to an exclusive end.
+     *
+     * @param last event that has to be the same in the source; null if there is none to compare
+     */
+    private void copy(
+            int partitionId, long end, BucketCopy bucket, BucketCopy.@Nullable LastEvent last)
+            throws IOException {
         long known = bucket.endOf(partitionId);
         if (known > end) {
             throw wentAnotherWay(
@@ -214,11 +296,9 @@ public final class EventBackup {
                             .formatted(partitionId, end, known));
         }
         if (end == 0) {
-            return 0;
+            return;
         }
         Transactions transactions = new Transactions(partitionId, bucket);
-        BucketCopy.LastEvent last = bucket.lastEventOf(partitionId);
-
         EventGaps gaps = new EventGaps(source, partitionId, known, transactions);
         source.read(
                 partitionId,
@@ -237,15 +317,9 @@ public final class EventBackup {
         gaps.handOn(end);
         transactions.flush();
         long orderedEnd = transactions.hasGaps ? noteLaterOrders(partitionId, end, bucket) : end;
-        if (!transactions.awaitsOrder || orderedEnd == end) {
-            return end;
+        if (orderedEnd > end) {
+            overtaken.add(new Overtaken(transactions, gaps, orderedEnd));
         }
-        // Gone frames without an order behind them would count as damage.
-        source.read(partitionId, end, orderedEnd, gaps);
-        gaps.handOn(orderedEnd);
-        transactions.flush();
-        var _ = noteLaterOrders(partitionId, orderedEnd, bucket);
-        return orderedEnd;
     }
 
     /**

@@ -97,6 +97,12 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         return cut;
     }
 
+    @Override
+    public EventBackup.Cut cutAgain() throws IOException {
+        Cut later = read(link.ask(client -> client.call("ECUT")).asDictionary());
+        return new EventBackup.Cut(later.store().features(), later.ends(), later.isOfOneInstant());
+    }
+
     /** Reports to the server that the backup is complete; older versions do not support that. */
     public void noteCompleted() {
         try {

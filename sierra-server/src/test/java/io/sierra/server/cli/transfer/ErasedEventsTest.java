@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandRun;
+import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.backup.EventBackup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -182,6 +185,21 @@ final class ErasedEventsTest {
         }
         assertThat(ask("ECUT", "GONE", "x", "0", "1"))
                 .contains("partition must be a number from 0");
+    }
+
+    @Test
+    void laterCutOfABackup_hasWhatWasStoredSinceTheFirst() throws IOException {
+        HostAndPort address = new HostAndPort("127.0.0.1", server.address().getPort());
+        try (RemoteStore source =
+                new RemoteStore(new RemoteServer(address, Credentials.NONE, null))) {
+            store();
+            ask("ETRIM", STREAM, "KEEP", "1");
+
+            EventBackup.Cut later = source.cutAgain();
+
+            assertThat(later.ends()).containsOnlyOnce(6L);
+            assertThat(later.features()).contains(Features.EXPIRED);
+        }
     }
 
     @Test
