@@ -14,6 +14,7 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -184,6 +185,20 @@ final class StoreFilesTest {
         assertThat(walk.damages()).extracting(Damage::start).containsExactly(last.start());
         assertThat(walk.damages().getFirst().problem()).contains("was cut off");
         assertThat(walk.tornTail()).isFalse();
+        disk.start();
+    }
+
+    /** One checksum in 256 begins with a zero, like the room behind the last frame. */
+    @Test
+    void fileThatEndsWithAZeroOfAChecksum_isDamage() throws IOException {
+        disk.kill();
+        Frame last = disk.frames(1).getLast();
+        try (DeviceFile file = disk.disk().open(StoreOnDisk.dataFile(1))) {
+            file.write(ByteBuffer.allocate(1), last.start());
+            file.setSize(last.start() + 1);
+        }
+
+        assertThat(walk(1).damages()).extracting(Damage::start).containsExactly(last.start());
         disk.start();
     }
 

@@ -163,9 +163,14 @@ public final class FrameWalk implements AutoCloseable {
         };
     }
 
-    /** Whether the file was cut off after an entry, see {@link FrameReader#isEntryAtEndOf}. */
+    /**
+     * Whether the file was cut off after an entry, see {@link FrameReader#isEntryAtEndOf}, or
+     * within the next frame's checksums, whose first bytes may be zero.
+     */
     private boolean endsWithEntry() throws IOException {
-        return ending == Ending.NEWEST && offset == entryEnd && offset >= search.lengthBytes();
+        return ending == Ending.NEWEST
+                && offset == entryEnd
+                && offset + FrameLayout.MAGIC_OFFSET > search.lengthBytes();
     }
 
     private boolean end() {
