@@ -150,8 +150,9 @@ final class TransactionQueue {
                                     + (firstStream + " has " + first + " and stream ")
                                     + (stream + " has " + key)
                                     + "; nothing was written. Give every append the same"
-                                    + " PARTITION_KEY, or send them without a transaction: in"
-                                    + " redis-py pipeline(transaction=False)");
+                                    + " PARTITION_KEY or all streams one {tag}, or send them"
+                                    + " without a transaction: in redis-py"
+                                    + " pipeline(transaction=False)");
             // Some libraries show only the reply to the command, others only that to EXEC.
             abort(ErrorReplies.ofTransaction(failure));
             throw new RefusedException(failure);

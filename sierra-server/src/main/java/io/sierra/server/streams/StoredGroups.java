@@ -29,6 +29,9 @@ public final class StoredGroups {
     /** Fewest bytes of requests between two snapshots: about a thousand small events. */
     private static final long SNAPSHOT_BYTES = 256 << 10;
 
+    /** Most entries that leave a list by one event. */
+    private static final int MAX_DROPPED = 10_000;
+
     /** Time from a snapshot until the log before it goes: other nodes may still be reading that. */
     private static final long TRIM_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -130,6 +133,25 @@ public final class StoredGroups {
                     stream.id(),
                     e.text());
         }
+    }
+
+    /** Stores the removal of all pending entries that are trimmed; returns their number. */
+    long dropTrimmed() throws IOException {
+        long count = 0;
+        for (String name : List.copyOf(all().keySet())) {
+            StreamGroup group = group(name); // each event may show that it was destroyed
+            List<Entry> gone =
+                    group == null
+                            ? List.of()
+                            : group.pending().all().headMap(stream.first()).values().stream()
+                                    .map(Pending::entry)
+                                    .toList();
+            for (int i = 0; i < gone.size(); i += MAX_DROPPED) {
+                drop(name, gone.subList(i, Math.min(i + MAX_DROPPED, gone.size())));
+            }
+            count += gone.size();
+        }
+        return count;
     }
 
     /**

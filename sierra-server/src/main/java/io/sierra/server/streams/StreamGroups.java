@@ -182,6 +182,32 @@ public final class StreamGroups implements AutoCloseable {
     }
 
     /**
+     * Takes the entries that were just trimmed out of the lists of a stream's groups: no claim
+     * would reach those that are set aside. Blocks. After a failure they stay until they are
+     * claimed.
+     */
+    public void dropTrimmed(StreamId stream, PartitionKey key) {
+        try {
+            long watermark = node.reader().watermark(node.partitioning().partitionOf(key));
+            long count =
+                    hasLog(stream, key, node.reader(), watermark)
+                            ? ask(stream, StoredGroups::dropTrimmed)
+                            : 0;
+            if (count > 0) {
+                LOG.info(
+                        "{} pending entries of stream {} are trimmed, and leave its groups",
+                        count,
+                        stream);
+            }
+        } catch (IOException | RefusedException e) {
+            LOG.warn(
+                    "groups of stream {} may keep trimmed entries pending: {}",
+                    stream,
+                    e.getMessage());
+        }
+    }
+
+    /**
      * The groups that were used on this node within the last minute, by stream and name. Blocks for
      * half a second at most; a stream that is held up for longer is shown as it was last time.
      */

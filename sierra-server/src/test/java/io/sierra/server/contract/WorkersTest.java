@@ -261,6 +261,7 @@ final class WorkersTest {
     @Test
     void trimmedEntries_leaveTheListWithACount() throws IOException {
         take("a COUNT 2 STREAMS @ >");
+        assertThat(call("XNACK @ g FATAL IDS 1 1-0")).isEqualTo(":1");
         StreamId id = StreamId.of(s);
         PartitionKey key = server.node().keyRule().keyOf(id);
 
@@ -269,8 +270,8 @@ final class WorkersTest {
         assertThat(call("XINFO GROUPS @")).endsWith("lag :1]]");
         assertThat(server.streamGroups().unacknowledged(id, key))
                 .isEqualTo(new Unacknowledged(3, Unacknowledged.NONE));
-        assertThat(call("XAUTOCLAIM @ g b 0 0 COUNT 1")).isEqualTo("[2-1 [] [1-0]]");
-        assertThat(call("XAUTOCLAIM @ g b 0 2-1")).isEqualTo("[0-0 [] [2-1]]");
+        assertThat(worker.pending(s)).isEmpty();
+        assertThat(call("XAUTOCLAIM @ g b 0 0")).isEqualTo("[0-0 [] []]");
         assertThat(server.streamGroups().loaded())
                 .contains(new GroupStatus(id, "g", 1, 0, 0, 2, 2));
 

@@ -18,6 +18,7 @@ import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ReadFailures;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -114,6 +115,9 @@ public record StreamOrder(
                             client.node()
                                     .showEverywhere(
                                             stored.partitionId, stored.partitionSequence + 1);
+                        }
+                        if (stored != null && eventName.equals(Expiry.Trim.EVENT_NAME)) {
+                            client.commands().streamGroups().dropTrimmed(streamId, key);
                         }
                         return () -> reply.accept(stored, client.reply());
                     } catch (IOException e) {
