@@ -321,6 +321,9 @@ public final class CommandHandler<C, S, E> {
     }
 
     private void keep(String stream, long before, Known<S> known) {
+        if (known.version() < 0) {
+            return; // its append expects "empty", which also holds after events came and went
+        }
         // Whether it is empty is not kept: its life may end without a new version.
         Known<S> kept = new Known<>(known.state(), known.version());
         states.merge(stream, kept, (old, now) -> old.version() > now.version() ? old : now);

@@ -218,6 +218,25 @@ class TrimmingTest {
     }
 
     @Test
+    void handler_thatSawNoEventYet_noticesThoseThatCameAndWent() throws InterruptedException {
+        var early = withSnapshots(100);
+        var deleting = handler();
+        assertThat(early.state(STREAM)).isEqualTo(state(0, 0));
+        assertThat(deleting.state(STREAM)).isEqualTo(state(0, 0));
+        append(4);
+        withSnapshots(4).state(STREAM);
+        awaitVersions(SNAPSHOTS, 0L);
+
+        client.trim(STREAM, 0);
+        assertThat(early.handle(STREAM, ADD).state()).isEqualTo(state(41, 5));
+
+        delete();
+        assertThat(deleting.handle(STREAM, ADD, CommandId.of("add"), Metadata.NONE))
+                .extracting(Outcome::state, Outcome::repeated)
+                .containsExactly(state(1, 1), false);
+    }
+
+    @Test
     void repeatedCommand_whoseEventsHaveExpired_storesNothing() {
         CommandId id = CommandId.of("add");
         var handler = handler();
