@@ -75,7 +75,7 @@ public final class Transaction {
     /**
      * Queues a command whose event the server has made, and says so.
      *
-     * @param append null if it has nothing to store
+     * @param append null if it has nothing to store; nor has it if an earlier one has the same
      * @param answer answers it within EXEC, given what it has stored
      */
     public void addPrepared(
@@ -85,7 +85,7 @@ public final class Transaction {
             Consumer<@Nullable Appended> answer) {
         try {
             add(
-                    append == null
+                    append == null || !Objects.requireNonNull(queue).notePrepared(append.event())
                             ? new QueuedCommand(
                                     command, words, new Request.Now(() -> answer.accept(null)))
                             : new QueuedCommand(

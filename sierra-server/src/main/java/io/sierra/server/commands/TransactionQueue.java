@@ -3,6 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
@@ -14,7 +15,9 @@ import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +30,7 @@ final class TransactionQueue {
     private final List<QueuedCommand> commands = new ArrayList<>();
     private final List<NewEvent> events = new ArrayList<>();
     private final List<StreamCheck> checks = new ArrayList<>();
+    private final Set<EventId> preparedIds = new HashSet<>();
     private @Nullable PartitionKey partitionKey;
 
     /** First stream that has to have this key, for the error if another one has not. */
@@ -85,9 +89,16 @@ final class TransactionQueue {
             commands.clear();
             events.clear();
             checks.clear();
+            preparedIds.clear();
             partitionKey = null;
             heldBytes = 0;
         }
+    }
+
+    /** Notes an event that the server has made; returns false if an earlier command has it. */
+    boolean notePrepared(NewEvent event) {
+        EventId id = event.id();
+        return problem != null || id == null || preparedIds.add(id);
     }
 
     /**

@@ -464,6 +464,18 @@ final class WorkersTest {
     }
 
     @Test
+    void transaction_takesTheSameAcknowledgementTwice() throws IOException {
+        take("a COUNT 2 STREAMS @ >");
+        call("MULTI");
+        call("XACK @ g 1-0");
+        call("XACK @ g 1-0");
+        call("XADD @:out 7-* n 1");
+
+        assertThat(call("EXEC")).isEqualTo("[:1 :0 7-0]");
+        assertThat(worker.pending(s)).containsExactly("2-1 a 1");
+    }
+
+    @Test
     void refusedTransaction_acknowledgesNothing() throws IOException {
         take("a COUNT 1 STREAMS @ >");
         for (String other :
