@@ -11,8 +11,11 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.BucketStatus;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.ExpiryOrders;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Ends of more streams than the writer's cache holds: eight heads, in one set. */
@@ -94,6 +97,32 @@ final class StreamHeadsTest {
             for (int stream = 0; stream < STREAMS; stream++) {
                 assertTime(disk, stream, OrderedTime.NOW, 1_050, Math.max(1_050, 1_000 + stream));
             }
+        }
+    }
+
+    @Test
+    void unconfirmedOrder_endsTheLife_forAppendsBehindIt() throws IOException {
+        try (StoreOnDisk disk = new StoreOnDisk(TINY_CACHE)) {
+            BucketStore bucket = disk.bucket();
+            assertAppends(bucket, 0, 0);
+            disk.confirm();
+            StreamId stream = StreamId.of("stream-0");
+            EraseOrder order =
+                    Objects.requireNonNull(
+                            ExpiryOrders.trimAll(
+                                    disk.store().reader(), 0, stream, key(0), 1, null, null));
+            List<NewEvent> ifExists = List.of(event("stream-0", ExpectedVersion.exists()));
+            List<NewEvent> ifEmpty = List.of(event("stream-0", ExpectedVersion.empty()));
+
+            assertThat(bucket.stage(order.partitionKey(), List.of(order.event()), 1, 0))
+                    .isInstanceOf(AppendResult.Appended.class);
+
+            assertThat(bucket.stage(key(0), ifExists, 1, 0))
+                    .isInstanceOf(AppendResult.Refused.class);
+            assertThat(bucket.stage(key(0), ifEmpty, 1, 0))
+                    .isInstanceOf(AppendResult.Appended.class);
+            assertThat(bucket.stage(key(0), ifExists, 1, 0))
+                    .isInstanceOf(AppendResult.Appended.class);
         }
     }
 

@@ -4,14 +4,20 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.events.StreamOrder;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
 import io.sierra.storage.Features;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.ExpiryOrders;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -83,6 +89,41 @@ class TrimTest extends ServedTest<RealServer> {
         assertThat(line("EAPPEND 客户-1 A EXPECTED_VERSION exists")).startsWith("-WRONGVER");
         assertThat(line("EAPPEND 客户-1 A EXPECTED_VERSION empty")).contains("stream_version :5 ");
         assertThat(line("ESLIFE 客户-1")).startsWith("*8 begins :5 first_version :5 last_version :5");
+    }
+
+    @Test
+    void all_takesAnEventThatOvertakesTheOrder() throws IOException {
+        deleteOvertakenBy(1);
+
+        assertThat(line("ESLIFE 客户-1"))
+                .startsWith("*8 begins :6 first_version $-1 last_version :5");
+    }
+
+    @Test
+    void all_ends_evenIfEventsAlwaysOvertakeTheOrder() throws IOException {
+        StreamOrder.Stored stored = deleteOvertakenBy(Integer.MAX_VALUE);
+
+        assertThat(versions("客户-1")).containsExactly(stored.lastVersion() + 1);
+    }
+
+    /** Deletes the stream, which gets an event each time the order is made, so many times. */
+    private StreamOrder.Stored deleteOvertakenBy(int events) throws IOException {
+        StreamId stream = StreamId.of("客户-1");
+        PartitionKey key = stream.defaultPartitionKey();
+        int[] left = {events};
+        StreamOrder.Maker maker =
+                (reader, partitionId, watermark, user) -> {
+                    EraseOrder order =
+                            ExpiryOrders.trimAll(
+                                    reader, partitionId, stream, key, watermark, null, user);
+                    if (left[0]-- > 0) {
+                        call("EAPPEND 客户-1 Named");
+                    }
+                    return order;
+                };
+        return Objects.requireNonNull(
+                new StreamOrder(stream, key, /* id= */ null, Expiry.Trim.EVENT_NAME)
+                        .store(server.node(), "default", maker));
     }
 
     @Test

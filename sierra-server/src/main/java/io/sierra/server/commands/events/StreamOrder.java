@@ -3,6 +3,7 @@ package io.sierra.server.commands.events;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
@@ -10,6 +11,7 @@ import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
@@ -42,6 +44,9 @@ public record StreamOrder(
 
     private static final List<StreamId> OWN_STREAMS =
             List.of(Erasure.STREAM, StreamId.of("$users"));
+
+    /** Attempts to delete a stream between two of its appends. A flood must not prevent it. */
+    private static final int CHECKED_ATTEMPTS = 32;
 
     /** Makes the order; null if there is nothing to do. May wait. */
     public interface Maker {
@@ -134,6 +139,11 @@ public record StreamOrder(
 
     /** Stores the order, whatever the user's rights; null if there is nothing to do. Blocks. */
     public @Nullable Stored store(Node node, String user, Maker maker) throws IOException {
+        return store(node, user, maker, CHECKED_ATTEMPTS);
+    }
+
+    private @Nullable Stored store(Node node, String user, Maker maker, int checkedAttempts)
+            throws IOException {
         int partitionId = node.partitioning().partitionOf(key);
         // The order would leave out acknowledged events that readers here do not see yet.
         Failure unknownEnd = node.awaitLatestEnd(partitionId);
@@ -150,8 +160,12 @@ public record StreamOrder(
             // The first attempt may have taken the events since the look above.
             return id == null ? null : find(id, reader);
         }
+        List<StreamCheck> checks = checkedAttempts > 0 ? checksOf(order, partitionId) : List.of();
         AppendResult result =
-                BlockingAppend.to(node, new Command.Append(order.partitionKey(), order.event()));
+                BlockingAppend.to(
+                        node,
+                        new Command.AppendMany(
+                                order.partitionKey(), List.of(order.event()), checks));
         return switch (result) {
             case AppendResult.Appended appended ->
                     new Stored(
@@ -160,6 +174,8 @@ public record StreamOrder(
                             appended.events().getFirst().id(),
                             partitionId,
                             appended.firstPartitionSequence());
+            case AppendResult.Refused(Failure.WrongExpectedVersion _) when !checks.isEmpty() ->
+                    store(node, user, maker, checkedAttempts - 1);
             case AppendResult.Refused(Failure failure) -> {
                 // The first attempt was under way at the look above, and has found other events.
                 Stored first =
@@ -172,6 +188,19 @@ public record StreamOrder(
                 yield first;
             }
         };
+    }
+
+    /**
+     * The condition of an order that ends a life: no event has come since it was made. That event
+     * would begin the next life, and its writer would go on with the state of the former one.
+     */
+    private List<StreamCheck> checksOf(EraseOrder order, int partitionId) {
+        Erasure parsed = Erasure.parse(partitionId, 0, 0, 0, order.event().payload());
+        if (parsed != null && parsed.endsLife()) {
+            ExpectedVersion last = ExpectedVersion.at(order.lastVersion());
+            return List.of(new StreamCheck(streamId, last, /* eventsBefore= */ 0));
+        }
+        return List.of();
     }
 
     /** Finds the order that was stored with this id, for a client that repeats it. */
