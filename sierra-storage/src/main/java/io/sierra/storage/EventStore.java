@@ -632,7 +632,10 @@ public final class EventStore implements AutoCloseable {
                 "trimmed");
     }
 
-    /** Does the same with all events and snapshots: the stream's next event begins a new life. */
+    /**
+     * Does the same with all events and snapshots: the stream's next event begins a new life. That
+     * may be one that another thread appends meanwhile.
+     */
     public long trimAll(StreamId streamId) throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
         int partitionId = partitioning.partitionOf(key);

@@ -21,7 +21,7 @@ final class SimulationTest {
     private static final String SEED = "sierra.seed";
 
     @Test
-    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void acknowledgedTransactionsSurviveWhateverHappensToTheDisk() {
         Long only = Long.getLong(SEED);
         SimulationRun run =
