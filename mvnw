@@ -30,12 +30,17 @@
 # ----------------------------------------------------------------------------
 
 # ----------------------------------------------------------------------------
-# SierraDB: uses a JDK that is new enough even when the default java is older, and the Maven on the
-# PATH if it is new enough; only without one does the standard wrapper below fetch Maven.
+# SierraDB: finds or installs a JDK that is new enough, and uses the Maven on the PATH if it is new
+# enough; only without one does the standard wrapper below fetch Maven.
 # ----------------------------------------------------------------------------
-SIERRA_ROOT=$(cd "$(dirname "$0")" && pwd)
-. "$SIERRA_ROOT/bin/find-jdk.sh"
+root=$(cd "$(dirname "$0")" && pwd)
+. "$root/bin/find-jdk.sh"
 find_jdk javac || exit 1
+
+# The JVM needs a UTF-8 locale for paths that are not ASCII.
+case $root$JAVA_HOME${HOME:-} in
+*[!\ -~]*) . "$root/bin/jvm.sh" && use_utf8_locale ;;
+esac
 
 # Maven's own libraries make recent JVMs print warnings.
 MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${MAVEN_OPTS:-}"
@@ -134,6 +139,7 @@ while IFS="=" read -r key value; do
   case "${key-}" in
   distributionUrl) distributionUrl=$(trim "${value-}") ;;
   distributionSha256Sum) distributionSha256Sum=$(trim "${value-}") ;;
+  distributionTarGzSha256Sum) distributionTarGzSha256Sum=$(trim "${value-}") ;;
   esac
 done <"$scriptDir/.mvn/wrapper/maven-wrapper.properties"
 [ -n "${distributionUrl-}" ] || die "cannot read distributionUrl property in $scriptDir/.mvn/wrapper/maven-wrapper.properties"
@@ -201,6 +207,7 @@ verbose "Downloading to: $TMP_DOWNLOAD_DIR/$distributionUrlName"
 if ! command -v unzip >/dev/null; then
   distributionUrl="${distributionUrl%.zip}.tar.gz"
   distributionUrlName="${distributionUrl##*/}"
+  distributionSha256Sum=$distributionTarGzSha256Sum # SierraDB: this file has its own checksum
 fi
 
 # verbose opt

@@ -1,7 +1,8 @@
 # Sets JAVA_HOME to a JDK that is new enough; for sourcing by POSIX shells.
 #
-# find_jdk looks in JAVA_HOME, at the java on the PATH, in the usual directories and in SDKMAN. If there is
-# none, it prints the line that installs one and returns 1. `find_jdk java` is content with something that runs
+# find_jdk looks in JAVA_HOME, at the java on the PATH, in the usual directories, in SDKMAN and in the user's cache.
+# If there is none and the caller's $root is a source checkout, it runs bin/install-jdk. Otherwise, or with
+# SIERRA_NO_DOWNLOAD=1, it prints an install command and returns 1. `find_jdk java` is content with something that runs
 # programs, `find_jdk javac` wants a compiler. Versions are read from the release file, because asking java
 # itself takes longer than all the rest of this.
 
@@ -31,18 +32,35 @@ jdk_on_path() {
   (cd "$(dirname "$java")/.." 2>/dev/null && pwd -P)
 }
 
-find_jdk() {
+# Sets cached_jdk to the path of the JDK that bin/install-jdk installs; empty if the user has no cache directory.
+set_cached_jdk() {
+  case ${XDG_CACHE_HOME:-} in
+    /*) cached_jdk=$XDG_CACHE_HOME/sierradb/jdk-$SIERRA_JDK_VERSION ;;
+    *) cached_jdk=${HOME:+$HOME/.cache/sierradb/jdk-$SIERRA_JDK_VERSION} ;;
+  esac
+}
+
+find_installed_jdk() {
+  set_cached_jdk
   for candidate in "${JAVA_HOME:-}" "$(jdk_on_path)" \
     /usr/lib/jvm/* /opt/java/* /Library/Java/JavaVirtualMachines/*/Contents/Home \
     /opt/homebrew/opt/openjdk*/libexec/openjdk.jdk/Contents/Home /usr/local/opt/openjdk*/libexec/openjdk.jdk/Contents/Home \
     "${HOME:-}"/.jdks/* "${HOME:-}"/.jdks/*/lib/jvm "${HOME:-}"/.jdks/*/Contents/Home \
-    "${SDKMAN_DIR:-${HOME:-}/.sdkman}"/candidates/java/*; do
+    "${SDKMAN_DIR:-${HOME:-}/.sdkman}"/candidates/java/* "$cached_jdk"; do
     if [ -n "$candidate" ] && is_new_enough "$candidate" "$1"; then
       JAVA_HOME=$candidate
       export JAVA_HOME
       return 0
     fi
   done
+  return 1
+}
+
+find_jdk() {
+  ! find_installed_jdk "$1" || return 0
+  if [ "${SIERRA_NO_DOWNLOAD:-0}" = 0 ] && [ -n "${root:-}" ] && [ -f "$root/bin/install-jdk" ]; then
+    ! { sh "$root/bin/install-jdk" && find_installed_jdk "$1"; } || return 0
+  fi
   echo "A JDK of version $SIERRA_JDK_VERSION or later is needed, and none was found in JAVA_HOME, on the PATH," >&2
   echo "in /usr/lib/jvm, ~/.jdks or SDKMAN. This installs one where it is found:" >&2
   printf '\n    %s\n\n' "$(line_that_installs)" >&2
