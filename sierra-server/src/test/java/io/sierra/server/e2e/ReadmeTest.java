@@ -22,11 +22,28 @@ class ReadmeTest {
     private static final Pattern PROMPT =
             Pattern.compile("^127\\.0\\.0\\.1:9090(?:\\(TX\\))?> (.+)$");
     private static final Pattern SHELL = Pattern.compile("^\\$ redis-cli -p 9090 (.+)$");
+    private static final Pattern QUICKSTART = Pattern.compile("^redis-cli (?:-3 )?-p 9090 (.+)$");
     private static final Pattern PYTHON = Pattern.compile("r\\.execute_command\\((.+?)\\)+$");
     private static final Pattern JAVA_PROGRAM =
             Pattern.compile(
                     "(?s)```java\n((?:(?!```).)*EventStore(?:(?!```).)*void main\\(.+?)```");
     private static final Pattern LITERAL = Pattern.compile("b?(\"([^\"]*)\"|'([^']*)')");
+
+    @Test
+    void theQuickstartWorks() throws Exception {
+        List<String> lines = matches(QUICKSTART);
+        assertThat(lines).hasSize(2);
+
+        try (RealServer server = new RealServer();
+                RespClient client = server.connect()) {
+            client.send(CommandWords.of(lines.get(0)));
+            assertThat(Reply.read(client).isError()).isFalse();
+            client.send(CommandWords.of(lines.get(1)));
+            assertThat(Reply.read(client).toString()).contains("OrderPlaced", "total");
+            client.send(CommandWords.of(lines.get(0)));
+            assertThat(Reply.read(client).toString()).contains("WRONGVER");
+        }
+    }
 
     @Test
     void theSessionWorks() throws Exception {
