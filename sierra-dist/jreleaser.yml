@@ -1,5 +1,5 @@
-# How a release is published. bin/release has made, tested, signed and tagged everything by then, and
-# publisher.sh fills in the words between @.
+# The release on GitHub. bin/release has built, tested, signed and tagged everything by then, and publisher.sh
+# fills in the words between @. central.sh publishes the Maven artifacts.
 
 project:
   name: sierradb
@@ -35,17 +35,3 @@ files:
       pattern: "sierradb*"
     - directory: "@folder@"
       pattern: "SHA256SUMS*"
-
-deploy:
-  maven:
-    mavenCentral:
-      central:
-        active: ALWAYS
-        namespace: "@group@"
-        stagingRepositories: ["@folder@/maven"]
-        applyMavenCentralRules: false
-        sign: false
-        verifyPom: false
-        checksums: true
-        sourceJar: true
-        javadocJar: true

@@ -27,19 +27,22 @@ write_publisher() {
     | xargs -0 sed -i -E "s#io\.sierra(</groupId>|:sierra)#${publisher[group]}\1#g"
 }
 
-# Has JReleaser publish the files in a folder, from the checkout in the current directory. A dry run gets
+github_api() {
+  local host
+  IFS=/ read -r _ _ host _ <<<"${publisher[source]}"
+  if [ "$host" = github.com ]; then echo https://api.github.com; else echo "https://$host/api/v3"; fi
+}
+
+# Has JReleaser publish the files in a folder on GitHub, from the checkout in the current directory. A dry run gets
 # no secret and no real address.
 run_jreleaser() ( # folder, --dry-run
-  local host owner name is_dry=false
+  local host owner name api is_dry=false
   IFS=/ read -r _ _ host owner name <<<"${publisher[source]}"
-  export JRELEASER_MAVENCENTRAL_URL=https://central.sonatype.com/api/v1/publisher
-  local api=https://api.github.com
-  [ "$host" = github.com ] || api=https://$host/api/v3
+  api=$(github_api)
   if [ "${2:-}" = --dry-run ]; then
     is_dry=true
     api=https://example.invalid/api/v3
-    export JRELEASER_MAVENCENTRAL_URL=https://example.invalid/publisher
-    export JRELEASER_GITHUB_TOKEN=none JRELEASER_MAVENCENTRAL_USERNAME=none JRELEASER_MAVENCENTRAL_PASSWORD=none
+    export JRELEASER_GITHUB_TOKEN=none
   fi
   git remote set-url origin "${publisher[source]}.git" # JReleaser reads it
   sed "s|@folder@|$1|; s|@host@|$host|; s|@api@|$api|; s|@owner@|$owner|; s|@name@|$name|; s|@group@|${publisher[group]}|" \

@@ -18,7 +18,7 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
@@ -46,8 +46,8 @@ jobs:
           PUBLISH: ${{ inputs.publish && '--publish' || '' }}
           RELEASE_ARM64_JDK: ${{ steps.arm64.outputs.path }}
           JRELEASER_GITHUB_TOKEN: ${{ github.token }}
-          JRELEASER_MAVENCENTRAL_USERNAME: ${{ secrets.MAVENCENTRAL_USERNAME }}
-          JRELEASER_MAVENCENTRAL_PASSWORD: ${{ secrets.MAVENCENTRAL_PASSWORD }}
+          MAVENCENTRAL_USERNAME: ${{ secrets.MAVENCENTRAL_USERNAME }}
+          MAVENCENTRAL_PASSWORD: ${{ secrets.MAVENCENTRAL_PASSWORD }}
         run: bin/release "$VERSION" ${PUBLISH:+"$PUBLISH"}
       - uses: actions/upload-artifact@v4
         with:
