@@ -1,0 +1,39 @@
+# Runs .ci/run for every pull request and every push to main.
+name: pull request
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  ci:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the compatibility tests build earlier releases
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
+      - uses: actions/setup-node@v5
+        with: {node-version: 22}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
+      - name: Run .ci/run as root, which some tests need
+        run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-reports
+          path: |
+            **/target/surefire-reports
+            **/target/failsafe-reports

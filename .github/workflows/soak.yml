@@ -1,0 +1,40 @@
+# Runs the long tests and measures coverage, once a week and on demand.
+name: soak
+
+on:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 350
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25, cache: maven}
+      - run: bin/soak --for 5h
+
+  coverage:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25, cache: maven}
+      - run: ./mvnw -Pcoverage verify
+      - uses: actions/upload-artifact@v4
+        with:
+          name: coverage
+          path: target/coverage
+          if-no-files-found: error
