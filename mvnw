@@ -46,13 +46,15 @@ esac
 MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${MAVEN_OPTS:-}"
 export MAVEN_OPTS
 
-if command -v mvn >/dev/null && mvn -v 2>/dev/null | awk '
+. "$root/.mvn/builder/use.sh"
+
+if maven_version=$(mvn -v 2>/dev/null) && printf '%s\n' "$maven_version" | awk '
   match($0, /Apache Maven [0-9.]+/) {
     split(substr($0, RSTART + 13, RLENGTH - 13), v, ".")
     found = v[1] > 3 || v[1] == 3 && (v[2] > 8 || v[2] == 8 && v[3] >= 6)
   }
   END { exit !found }'; then
-  exec mvn "$@"
+  run_maven "$(printf '%s\n' "$maven_version" | sed -n 's/.*Maven home: //p')" mvn "$@"
 fi
 
 set -euf
@@ -174,7 +176,7 @@ MAVEN_HOME="${MAVEN_USER_HOME}/wrapper/dists/${distributionUrlNameMain-}/$(hash_
 
 exec_maven() {
   unset MVNW_VERBOSE MVNW_USERNAME MVNW_PASSWORD MVNW_REPOURL || :
-  exec "$MAVEN_HOME/bin/$MVN_CMD" "$@" || die "cannot exec $MAVEN_HOME/bin/$MVN_CMD"
+  run_maven "$MAVEN_HOME" "$MAVEN_HOME/bin/$MVN_CMD" "$@" || die "cannot exec $MAVEN_HOME/bin/$MVN_CMD"
 }
 
 if [ -d "$MAVEN_HOME" ]; then

@@ -32,12 +32,14 @@
   </scm>
 
   <modules>
+    <module>sierra-test-support</module>
     <module>sierra-protocol</module>
     <module>sierra-client</module>
     <module>sierra-storage</module>
     <module>sierra-cluster</module>
     <module>sierra-server</module>
     <module>sierra-client-test</module>
+    <module>sierra-system-tests</module>
     <module>sierra-dist</module>
     <module>sierra-testcontainers</module>
     <module>sierra-spring-boot-starter</module>
@@ -85,8 +87,25 @@
     <spring-data-redis.version>4.1.1</spring-data-redis.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
+    <!-- One line, because javac takes a plugin and its options as one argument. -->
+    <error-prone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF -Xep:ByteBufferBackingArray:OFF</error-prone.plugin>
+
     <!-- What Agrona, Netty and mapped files want of the JVM, so that no warning greets the user. -->
     <jvm.flags>--enable-native-access=ALL-UNNAMED --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.flags>
+    <!-- The tiers of docs/testing.md. The profiles system and named-tests select other tests. -->
+    <tests.unit.phase>test</tests.unit.phase>
+    <tests.unit.tags>!integration &amp; !system</tests.unit.tags>
+    <tests.integration.phase>integration-test</tests.integration.phase>
+    <tests.integration.tags>integration &amp; !system</tests.integration.tags>
+    <tests.reports>surefire-reports</tests.reports>
+    <tests.fullScale>false</tests.fullScale>
+    <tests.system.excluded>true</tests.system.excluded>
+    <!-- Hundreds of tests log in. The system tier hashes passwords at the production cost. -->
+    <tests.passwordIterations>1000</tests.passwordIterations>
+    <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. -->
+    <tests.forks>1</tests.forks>
+    <!-- Set by the profile coverage. -->
+    <tests.agent/>
     <!-- Most tests end before the optimizing compiler has paid off. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
     <!-- For modules with simulations and code without locks: it compiles only what is twenty times as hot as usual. -->
@@ -126,6 +145,12 @@
         <groupId>io.sierra</groupId>
         <artifactId>sierra-server</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.sierra</groupId>
+        <artifactId>sierra-test-support</artifactId>
+        <version>${project.version}</version>
+        <scope>test</scope>
       </dependency>
       <dependency>
         <groupId>io.netty</groupId>
@@ -327,6 +352,11 @@
           </configuration>
         </plugin>
         <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>build-helper-maven-plugin</artifactId>
+          <version>3.6.1</version>
+        </plugin>
+        <plugin>
           <groupId>org.jreleaser</groupId>
           <artifactId>jreleaser-maven-plugin</artifactId>
           <version>1.23.0</version>
@@ -376,11 +406,44 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>${jvm.flags} -ea -XX:+UseSerialGC ${tests.compiler}</argLine>
+          <argLine>${jvm.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.compiler} @{tests.agent}</argLine>
           <trimStackTrace>false</trimStackTrace>
-          <!-- Some test classes compute while others wait. -->
-          <forkCount>2</forkCount>
+          <forkCount>${tests.forks}</forkCount>
+          <!-- Output goes to target/surefire-reports; OutputOnFailure reports failed tests on the console. -->
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <statelessTestsetInfoReporter>
+            <disable>true</disable>
+          </statelessTestsetInfoReporter>
+          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+          <systemPropertyVariables>
+            <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+            <sierra.fullScale>${tests.fullScale}</sierra.fullScale>
+            <sierra.passwordIterations>${tests.passwordIterations}</sierra.passwordIterations>
+          </systemPropertyVariables>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <phase>${tests.unit.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <groups>${tests.unit.tags}</groups>
+            </configuration>
+          </execution>
+          <execution>
+            <id>integration-test</id>
+            <phase>${tests.integration.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <groups>${tests.integration.tags}</groups>
+              <reportsDirectory>${project.build.directory}/${tests.reports}</reportsDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -412,8 +475,6 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <!-- One line, because javac takes a plugin and its options as one argument. -->
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF -Xep:ByteBufferBackingArray:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -428,6 +489,39 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>${error-prone.plugin}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!--
+              .mvn/maven.config adds -am, so that `-pl MODULE` works without `install`. This execution skips the
+              tests of the modules that are built only as dependencies.
+            -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-selected-modules-only</id>
+                <goals>
+                  <goal>regex-property</goal>
+                </goals>
+                <configuration>
+                  <name>skipTests</name>
+                  <value>${project.artifactId} ${session.request.makeBehavior} ${session.request.selectedProjects}</value>
+                  <regex>^(\S+) make-upstream \[(?!.*\1(?![\w-])).+]$</regex>
+                  <replacement>true</replacement>
+                  <failIfNoMatch>false</failIfNoMatch>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
@@ -437,6 +531,7 @@
               <java>
                 <includes>
                   <include>src/*/java/**/*.java</include>
+                  <include>.mvn/builder/*.java</include>
                   <include>examples/*/src/*/java/**/*.java</include>
                 </includes>
                 <googleJavaFormat>
@@ -478,6 +573,74 @@
         <build.folder>target/unchecked</build.folder>
         <maven.test.skip>true</maven.test.skip>
       </properties>
+    </profile>
+    <profile>
+      <!-- Set by ./mvnw verify: unit tests run with the integration tests, so that no module waits for them. -->
+      <id>tests-after-package</id>
+      <activation>
+        <property>
+          <name>tests.afterPackage</name>
+        </property>
+      </activation>
+      <properties>
+        <tests.unit.phase>none</tests.unit.phase>
+        <tests.integration.tags>!system</tests.integration.tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- ./mvnw -Psystem verify: the tests that ./mvnw verify excludes or runs at a reduced size. -->
+      <id>system</id>
+      <properties>
+        <tests.unit.phase>none</tests.unit.phase>
+        <tests.integration.tags>system | scaled</tests.integration.tags>
+        <tests.reports>surefire-reports/system</tests.reports>
+        <tests.fullScale>true</tests.fullScale>
+        <tests.system.excluded>false</tests.system.excluded>
+        <tests.passwordIterations/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dtest=NAME runs the named tests in the test phase, whatever their tier. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <tests.unit.phase>test</tests.unit.phase>
+        <tests.unit.tags/>
+        <tests.integration.phase>none</tests.integration.phase>
+        <tests.integration.tags/>
+        <tests.system.excluded>false</tests.system.excluded>
+      </properties>
+    </profile>
+    <profile>
+      <!-- ./mvnw -Plint test-compile: Error Prone and NullAway for the tests, too. -->
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>lint-tests</id>
+                <goals>
+                  <goal>testCompile</goal>
+                </goals>
+                <configuration>
+                  <!-- Classes that were compiled without the plugin would count as up to date. -->
+                  <outputDirectory>${project.build.directory}/lint-classes</outputDirectory>
+                  <compilerArgs combine.children="append">
+                    <arg>${error-prone.plugin}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- What bin/release deploys beside the jars. -->

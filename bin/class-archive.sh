@@ -10,13 +10,14 @@
 # make_class_archive JAVA OPTIONS_FILE JAR ARCHIVE runs io.sierra.server.cli.TrainingRun in a directory
 # that it deletes, and writes what classes that has loaded. Without the archive, or with one of another
 # jar, everything works as well, only slower to start: so a failure here is none.
+# A caller that does not wait for the result sets archive_priority=nice.
 
 make_class_archive() {
   training=$(mktemp -d) || return 0
   # Without the user's flags, since another collector would keep it from being made. ErrorFile: a JVM
   # that crashes would leave its report where the caller stands. Of one that did not end in order the
   # archive may not be whole. The heap is small, since a server may be starting beside it.
-  if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' nice "$1" "@$2" -Xms32m -Xmx96m \
+  if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' ${archive_priority:-} "$1" "@$2" -Xms32m -Xmx96m \
     "-XX:ArchiveClassesAtExit=$4.$$" "-XX:ErrorFile=$training/error" -Xlog:disable \
     -cp "$3" io.sierra.server.cli.TrainingRun "$training/db" >"$training/log" 2>&1 && [ -f "$4.$$" ]; then
     mv "$4.$$" "$4"
@@ -30,7 +31,7 @@ make_class_archive() {
 make_base_archive() {
   base=$1/lib/server/classes_nocoops_coh.jsa
   [ ! -f "$base" ] || return 0
-  if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' nice "$1/bin/java" -Xshare:dump "-XX:SharedArchiveFile=$base.$$" \
+  if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' ${archive_priority:-} "$1/bin/java" -Xshare:dump "-XX:SharedArchiveFile=$base.$$" \
     -XX:-UseCompressedOops -XX:+UseCompactObjectHeaders; then
     mv "$base.$$" "$base"
   fi

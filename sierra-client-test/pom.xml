@@ -13,6 +13,7 @@
   <description>Scenarios for the rules of an application, and a store in memory.</description>
 
   <properties>
+    <tests.forks>2</tests.forks>
     <!-- Programs that use this module may be on Java 17. -->
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
@@ -23,6 +24,10 @@
       <groupId>io.sierra</groupId>
       <artifactId>sierra-client</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
@@ -30,7 +35,6 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
         <executions>
           <execution>
             <!-- The example has a project of its own, and is compiled and tested here. -->

@@ -40,5 +40,9 @@
       <artifactId>micrometer-core</artifactId>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
+    </dependency>
   </dependencies>
 </project>

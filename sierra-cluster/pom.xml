@@ -13,7 +13,7 @@
   <description>Partitions and their replication by quorum.</description>
 
   <properties>
-    <tests.compiler>${tests.optimizing}</tests.compiler>
+    <tests.forks>2</tests.forks>
   </properties>
 
   <dependencies>
@@ -34,9 +34,20 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
+    </dependency>
   </dependencies>
 
   <profiles>
+    <profile>
+      <!-- The full-size simulations and the tests of lock-free code need the optimizing compiler. -->
+      <id>system</id>
+      <properties>
+        <tests.compiler>${tests.optimizing}</tests.compiler>
+      </properties>
+    </profile>
     <profile>
       <!-- The disks in memory; a quick build makes nothing for tests. -->
       <id>devices-for-tests</id>

@@ -11,10 +11,13 @@
   <artifactId>sierra-dist</artifactId>
   <packaging>pom</packaging>
   <name>SierraDB packages</name>
-  <description>What is installed: an archive for any system and a Debian package.</description>
+  <description>What is installed: an archive for Linux, macOS and WSL, and a Debian package.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- The tests need the packages, so all of them run after the package phase. -->
+    <tests.unit.phase>none</tests.unit.phase>
+    <tests.integration.phase>integration-test</tests.integration.phase>
     <packages.directory>${project.basedir}/../target</packages.directory>
     <archive.name>sierradb-${project.version}</archive.name>
     <archive.file>${packages.directory}/${archive.name}.tar.gz</archive.file>
@@ -30,6 +33,10 @@
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
     </dependency>
   </dependencies>
 
@@ -224,23 +231,13 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- Of what was packaged, so after that. -->
-            <id>packages</id>
-            <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <systemPropertyVariables>
-                <sierra.version>${project.version}</sierra.version>
-                <sierra.archive>${archive.file}</sierra.archive>
-                <sierra.debian>${debian.file}</sierra.debian>
-              </systemPropertyVariables>
-            </configuration>
-          </execution>
-        </executions>
+        <configuration>
+          <systemPropertyVariables>
+            <sierra.version>${project.version}</sierra.version>
+            <sierra.archive>${archive.file}</sierra.archive>
+            <sierra.debian>${debian.file}</sierra.debian>
+          </systemPropertyVariables>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -12,6 +12,10 @@
   <name>SierraDB server</name>
   <description>The server, and the commands of sierradb.</description>
 
+  <properties>
+    <tests.forks>3</tests.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.sierra</groupId>
@@ -107,6 +111,10 @@
       <groupId>org.springframework.data</groupId>
       <artifactId>spring-data-redis</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
     </dependency>
   </dependencies>
 

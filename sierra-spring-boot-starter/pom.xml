@@ -77,6 +77,10 @@
       <version>${project.version}</version>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
@@ -99,8 +103,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Each JVM pays for loading Spring and Hibernate. -->
-          <forkCount>1</forkCount>
           <systemPropertyVariables>
             <sierra.archive>${project.basedir}/../target/sierradb-${project.version}.tar.gz</sierra.archive>
           </systemPropertyVariables>
@@ -224,7 +226,6 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>build-helper-maven-plugin</artifactId>
-            <version>3.6.1</version>
             <executions>
               <execution>
                 <!-- The example has a project of its own, and is the application of many tests here. -->
@@ -253,6 +254,8 @@
                   <goal>test-compile</goal>
                 </goals>
                 <configuration>
+                  <!-- Only a system test uses the Kotlin sources. -->
+                  <skip>${tests.system.excluded}</skip>
                   <sourceDirs>
                     <sourceDir>src/test/kotlin</sourceDir>
                   </sourceDirs>

@@ -13,6 +13,7 @@
   <description>The event store without a server, for use inside a program.</description>
 
   <properties>
+    <tests.forks>2</tests.forks>
     <tests.compiler>${tests.optimizing}</tests.compiler>
   </properties>
 
@@ -38,18 +39,14 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- These tests depend on no clock and no port, so two at a time do not disturb each other. -->
-          <forkCount>2</forkCount>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

@@ -47,6 +47,10 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

@@ -34,6 +34,4 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: test-reports
-          path: |
-            **/target/surefire-reports
-            **/target/failsafe-reports
+          path: "**/target/surefire-reports"

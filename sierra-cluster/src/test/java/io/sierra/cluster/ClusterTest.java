@@ -9,6 +9,7 @@ import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
+import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes that are one store. */
+@IntegrationTest
 final class ClusterTest {
     private static final ExpectedVersion ANY = new ExpectedVersion.Any();
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
@@ -15,6 +16,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -30,6 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Erased events leave the files of all nodes. */
+@SystemTest
+
 final class ErasingClusterTest {
     private static final int NODES = 3;
     private static final StreamId CUSTOMER = StreamId.of("客户-9");

@@ -3,6 +3,7 @@ package io.sierra.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
@@ -11,6 +12,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes that lack expired entries get runs in their place (X5). */
+@SystemTest
 final class ExpiryClusterTest {
     private static final int NODES = 3;
     private static final StreamId SENSOR = StreamId.of("{客户}sensor");

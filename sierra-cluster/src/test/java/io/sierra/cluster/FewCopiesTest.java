@@ -15,6 +15,7 @@ import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Five nodes that are one store, though only three have each partition. */
+@IntegrationTest
 final class FewCopiesTest {
     private static final int NODES = 5;
     private static final int COPIES = 3;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.cluster.subscription.Subscriber;
@@ -17,6 +18,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.read.EventView;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster that gets more nodes and loses them again, while it is used. */
+@SystemTest
 final class GrowingClusterTest {
     private static final int FEW = 3;
     private static final int MANY = 5;

@@ -9,11 +9,14 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.TestOptions;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -34,11 +37,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The background scrub of a node with corrupt files. */
 @Timeout(60)
+@IntegrationTest
 final class ScrubberTest {
-    private static final StoreOptions STORE =
-            StoreOptions.defaults()
-                    .withPartitioning(4, 2)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions STORE = TestOptions.smallSegments(4, 2);
     private static final ScrubOptions FAST =
             new ScrubOptions(Duration.ZERO, 1L << 30, Duration.ofHours(1), Duration.ZERO);
     private static final ScrubOptions SLOW =
@@ -57,7 +58,7 @@ final class ScrubberTest {
             }
             BucketStore bucket = store.bucket(0);
             while (bucket.status().index().pendingSeals() > 0) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             assertThat(bucket.status().index().segmentTables())
                     .isBetween(1, IndexOptions.DEFAULT_FAN_OUT - 1);
@@ -103,7 +104,7 @@ final class ScrubberTest {
     private static LocalNode scrubbed(LocalNode node) {
         node.startScrub(FAST);
         while (node.scrubStatus().passes() == 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         return node;
     }
@@ -158,7 +159,7 @@ final class ScrubberTest {
             node.startScrub(
                     new ScrubOptions(Duration.ZERO, 200_000, Duration.ofHours(1), Duration.ZERO));
             while (failed(node).isEmpty()) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             ScrubStatus status = node.scrubStatus();
             assertThat(status.readBytes()).isLessThan(status.plannedBytes() / 2);
@@ -203,7 +204,7 @@ final class ScrubberTest {
             scrubber.onDamagedFrame(0, FrameLocation.pack(0, 5_000));
             scrubber.onDamagedFrame(0, FrameLocation.pack(1, 5_000));
             while (store.failureOf(0) == null && store.failureOf(2) == null) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             assertThat(scrubber.status().findings()).isEqualTo(1);
             assertThat(scrubber.status().lastFinding()).startsWith(second.toString());

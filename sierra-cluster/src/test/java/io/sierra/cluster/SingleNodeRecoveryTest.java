@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node goes on alone with what it has, and others join it with empty disks. */
+@IntegrationTest
 final class SingleNodeRecoveryTest {
     private static final int NODES = 3;
     private static final int EVENTS = 60;

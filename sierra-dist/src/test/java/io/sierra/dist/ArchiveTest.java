@@ -3,6 +3,7 @@ package io.sierra.dist;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the archive, installed under a path with a space. */
+@IntegrationTest
 class ArchiveTest {
     private static final Pattern PROMPT =
             Pattern.compile("^127\\.0\\.0\\.1:9090(?:\\(TX\\))?> (.+)$", Pattern.MULTILINE);

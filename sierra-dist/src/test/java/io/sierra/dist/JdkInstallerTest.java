@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.sierra.dist.Scripts.Result;
 import io.sierra.dist.Scripts.Running;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests {@code bin/install-jdk} through the launchers, against a mock of Adoptium and fake conda
  * clients. The copy of the project requires JDK 99, so that no JDK of this machine qualifies.
  */
+@IntegrationTest
 class JdkInstallerTest {
     private static final String HINT = "A JDK of version 99 or later is needed";
     private static final String TOOLS =
@@ -61,7 +63,7 @@ class JdkInstallerTest {
         cache = folder.resolve("my home/.cache/sierradb");
         Scripts.copy(checkout, "mvnw", "bin/sierradb", "bin/install-jdk", "bin/find-jdk.sh");
         Scripts.copy(checkout, "bin/build.sh", "bin/class-archive.sh", "bin/jvm.sh");
-        Scripts.copy(checkout, "bin/memory.sh", "bin/jvm.options");
+        Scripts.copy(checkout, "bin/memory.sh", "bin/jvm.options", ".mvn/builder/use.sh");
         Path finder = checkout.resolve("bin/find-jdk.sh");
         Files.writeString(
                 finder,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.sierra.dist.Scripts.Result;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * that record their steps, and the remote Git repository is a local directory.
  */
 @EnabledOnOs(OS.LINUX)
+@SystemTest
 class PublishTest {
     private static final List<String> PUBLIC_STEPS =
             List.of("push-image", "push-tag", "github-release", "central-publish");

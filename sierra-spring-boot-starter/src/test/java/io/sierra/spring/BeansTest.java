@@ -16,6 +16,7 @@ import io.sierra.client.Recorded;
 import io.sierra.client.TypedEvents;
 import io.sierra.spring.ShopEvent.Paid;
 import io.sierra.spring.ShopEvent.Placed;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -227,6 +228,7 @@ class BeansTest extends StarterTest {
     }
 
     @Test
+    @SystemTest
     void dataClassesOfKotlin_areEvents() throws ClassNotFoundException {
         Class<?> laboratory = Class.forName("samples.Laboratory");
         application

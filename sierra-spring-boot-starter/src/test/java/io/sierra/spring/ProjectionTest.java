@@ -8,6 +8,7 @@ import io.sierra.client.Recorded;
 import io.sierra.client.Subscription.Status;
 import io.sierra.client.test.TestDatabases;
 import io.sierra.spring.ShopEvent.Placed;
+import io.sierra.testing.SystemTest;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
@@ -42,6 +43,7 @@ import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
 
+@SystemTest
 class ProjectionTest extends StarterTest {
     private final DataSource database = TestDatabases.open("PostgreSQL");
     private final JdbcClient sql = JdbcClient.create(database);

@@ -6,6 +6,7 @@ import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testcontainers.BuiltImage;
 import io.sierra.testcontainers.SierraContainer;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,7 @@ import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 @SpringJUnitConfig
 @DirtiesContext
+@SystemTest
 class ServiceConnectionTest {
     private static String image = "";
 

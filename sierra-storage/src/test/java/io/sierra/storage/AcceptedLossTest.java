@@ -2,6 +2,7 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -28,6 +29,8 @@ import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -52,6 +55,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Accepting a loss that no backup covers puts all the rest back in service. */
+@IntegrationTest
 final class AcceptedLossTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
     private static final ScanRange BACKWARDS =
@@ -60,10 +64,7 @@ final class AcceptedLossTest {
     private static final int PARTITIONS = 3;
     private static final int SEGMENTS = 4;
 
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(PARTITIONS, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(PARTITIONS, 1);
 
     private StoreOnDisk disk;
 
@@ -333,6 +334,7 @@ final class AcceptedLossTest {
     /** Damage hits any place, several times; a server may notice some of it in between. */
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
+    @SystemTest
     void anyDamage_canBeGivenUp(long seed) throws IOException {
         Random random = new Random(seed);
         disk.bucket().noteDurableEnd();
@@ -528,6 +530,7 @@ final class AcceptedLossTest {
     @EnumSource(
             value = Harm.class,
             names = {"TWO_PLACES", "MISSING", "LAST_BUT_ONE"})
+    @SystemTest
     void repairThatIsKilledAnywhere_isCompletedByTheNext(Harm harm) throws IOException {
         harm(harm);
         if (harm != Harm.TWO_PLACES) { // there the index records the loss
@@ -563,6 +566,7 @@ final class AcceptedLossTest {
 
     /** Only the segment's index records the loss, and it no longer fits afterwards. */
     @Test
+    @Scaled
     void repairThatIsKilledAnywhere_doesNotForgetWhichVersionsAreLost() throws IOException {
         loseAWholeStream();
         killAnywhere(

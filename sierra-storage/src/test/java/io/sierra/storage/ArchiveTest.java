@@ -33,6 +33,9 @@ import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scale;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +58,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Old segments move to another disk and are read as before. */
+@IntegrationTest
 final class ArchiveTest {
     private static final String MOUNT = "/mnt/größe";
     private static final String PERSON = "{客户}-person";
@@ -64,10 +68,7 @@ final class ArchiveTest {
     private static final int SETTLE_LIMIT = 500;
     private static final Duration AFTER = Duration.ofDays(90);
     private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(1, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                    .withEraseDelayMillis(0);
+            TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
 
     private MemoryDevice disk = new MemoryDevice();
     private MemoryDevice archive = new MemoryDevice();
@@ -431,6 +432,7 @@ final class ArchiveTest {
     /** Ends the process, or the power of both disks, before each operation. */
     @ParameterizedTest(name = "erasing: {0}")
     @ValueSource(booleans = {false, true})
+    @Scaled
     void crashAtAnyStep_losesNothing_andLeavesNothing(boolean isErasing) throws IOException {
         if (isErasing) {
             move();
@@ -448,7 +450,7 @@ final class ArchiveTest {
                         .filter(point -> point >= first)
                         .toArray();
         assertThat(points).hasSizeGreaterThan(30);
-        for (int point : points) {
+        for (int point : Scale.sample(points, 5)) {
             for (int kind = 0; kind < 3; kind++) {
                 close();
                 startOn(diskBefore.copy(), archiveBefore.copy());

@@ -3,6 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupListener;
@@ -21,6 +22,7 @@ import io.sierra.storage.io.Faults.Action;
 import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -42,6 +44,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups of a store that is open, and stores that are made of them. */
+@IntegrationTest
 final class BackupTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
     private static final int PARTITIONS = 3;
@@ -100,11 +103,7 @@ final class BackupTest {
         Map<Integer, String> lost =
                 Restore.restore(BackupTarget.open(target), manifest, device, BackupListener.NONE);
         assertThat(lost).isEmpty();
-        return EventStore.open(
-                device,
-                StoreOptions.defaults()
-                        .withPartitioning(PARTITIONS, 1)
-                        .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES));
+        return EventStore.open(device, TestOptions.smallSegments(PARTITIONS, 1));
     }
 
     private static List<List<String>> allPayloads(EventStore store) throws IOException {
@@ -301,6 +300,7 @@ final class BackupTest {
     }
 
     @Test
+    @SystemTest
     void backupThatIsInterruptedAnywhere_leavesEarlierOnesAndIsCompletedByTheNext()
             throws IOException {
         List<List<String>> before = allPayloads(disk.store());

@@ -34,10 +34,7 @@ final class CatalogueTest {
     private static final int MAX_STEPS = 1_000;
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final String DIRECTORY = "buckets/00000/catalogue";
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(4, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(4, 1);
 
     private final MemoryDevice disk = new MemoryDevice();
     private SteppedBackground background = new SteppedBackground(FAN_OUT);

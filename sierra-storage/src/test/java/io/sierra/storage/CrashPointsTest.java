@@ -4,6 +4,7 @@ import static io.sierra.storage.StoreOnDisk.event;
 import static io.sierra.storage.StoreOnDisk.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -13,6 +14,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * under way. The store opens afterwards with everything acknowledged, and goes on.
  */
 @DisplayName("kill -9, SIGTERM or power loss during roll-over, index or meta.json writing, start")
+@IntegrationTest
 final class CrashPointsTest {
     private static final String LARGE = "x".repeat(20_000);
     private static final int FAN_OUT = 2;
@@ -33,10 +36,7 @@ final class CrashPointsTest {
     private static final long NO_SPARE = Long.MAX_VALUE;
     private static final long SEAL_AT_CLOSE_BYTES = 50_000;
 
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(2, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(2, 1);
 
     private enum End {
         KILL,
@@ -136,6 +136,7 @@ final class CrashPointsTest {
     }
 
     @Test
+    @SystemTest
     void indexesAreWrittenAndMerged() throws IOException {
         atEveryOperation(
                 1,
@@ -216,6 +217,7 @@ final class CrashPointsTest {
 
     /** Orders of all kinds are given, and the segments written again. */
     @Test
+    @SystemTest
     void eventsExpire() throws IOException {
         MemoryDevice prepared = new MemoryDevice();
         try (StoreWithOrders store = new StoreWithOrders(prepared)) {

@@ -11,6 +11,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * works on the full disk.
  */
 @DisplayName("disk full")
+@IntegrationTest
 final class DiskFullTest {
     /** Less than the store leaves for the operator, but enough to overwrite its data. */
     private static final long LITTLE = 31L << 20;

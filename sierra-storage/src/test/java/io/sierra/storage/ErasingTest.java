@@ -3,6 +3,7 @@ package io.sierra.storage;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
@@ -31,6 +32,9 @@ import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scale;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -47,6 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Events that are erased are gone for readers at once, and from the files later. */
 @DisplayName("erasing of events")
+@IntegrationTest
 final class ErasingTest {
     private static final StreamId PERSON = StreamId.of("person-größe-客户");
     private static final StreamId OTHER = StreamId.of("order-1");
@@ -56,10 +61,7 @@ final class ErasingTest {
     private static final int SETTLE_LIMIT = 500;
 
     private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(1, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                    .withEraseDelayMillis(HOUR);
+            TestOptions.smallSegments(1, 1).withEraseDelayMillis(HOUR);
 
     private final MemoryDevice disk = new MemoryDevice();
     private SteppedBackground background = new SteppedBackground(2);
@@ -261,6 +263,7 @@ final class ErasingTest {
     }
 
     @Test
+    @SystemTest
     void crashAtAnyOperation_losesNothing_andErasesInTheEnd() throws IOException {
         List<StoredEvent> others;
         try (EventStore store = open(disk)) {

@@ -44,10 +44,7 @@ final class EventBackupTest {
     private static final UUID SOURCE = new UUID(0x7000, Long.MIN_VALUE);
     private static final int PARTITIONS = 5;
     private static final int BUCKETS = 2;
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(PARTITIONS, BUCKETS)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(PARTITIONS, BUCKETS);
 
     private final MemoryDevice target = new MemoryDevice();
     private final List<Long> asked = new ArrayList<>();

@@ -32,10 +32,7 @@ final class EventCountTest {
     private static final int MAX_STEPS = 1_000;
     private static final long MILLIS_PER_DAY = 86_400_000;
     private static final List<String> DAYS = List.of("1970-01-01", "1970-01-02", "1970-01-03");
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(8, 3)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(8, 3);
 
     private final MemoryDevice disk = new MemoryDevice();
     private final Random random = new Random(7);

@@ -10,6 +10,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,10 +25,7 @@ final class ExpectedAppendsTest {
 
     /** A cache of eight heads, so that most are looked up. */
     private static final StoreOptions TINY_CACHE =
-            StoreOptions.defaults()
-                    .withPartitioning(PARTITIONS, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                    .withCacheBytes(0);
+            TestOptions.smallSegments(PARTITIONS, 1).withCacheBytes(0);
 
     private static final int STREAMS = 40;
     private static final int GROUPS = 150;
@@ -127,7 +125,7 @@ final class ExpectedAppendsTest {
                 return result;
             }
             disk.confirm(); // lets the segment be sealed
-            Thread.onSpinWait();
+            Polling.pause();
         }
     }
 }

@@ -2,6 +2,7 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.storage.check.CheckListener;
 import io.sierra.storage.check.Finding;
@@ -13,6 +14,7 @@ import io.sierra.storage.io.Faults;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.stats.StatsReader;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -25,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Indexes, the catalogue and checks follow when events expire. */
 @DisplayName("lists, counts and checks of expired events")
+@IntegrationTest
 final class ExpiredListsTest {
     private static final String CATALOGUE = ExpiringStore.BUCKET + "/catalogue";
     private static final List<String> STREAMS =
@@ -34,6 +37,7 @@ final class ExpiredListsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
+    @SystemTest
     void listsAndCounts_followOrders_acrossMergesStartsAndCrashes(long seed) throws IOException {
         Random random = new Random(seed);
         try (ExpiringStore world = new ExpiringStore(3, seed)) {
@@ -93,6 +97,7 @@ final class ExpiredListsTest {
     }
 
     @Test
+    @SystemTest
     void crashAtAnyPoint_takesEventsOffOnce() throws IOException {
         boolean isFinished = false;
         for (int operations = 0; !isFinished; operations += 23) {

@@ -67,10 +67,7 @@ final class ExpiringStore implements AutoCloseable {
         background = new SteppedBackground(2);
         return EventStore.open(
                 device,
-                StoreOptions.defaults()
-                        .withPartitioning(partitions, 1)
-                        .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                        .withEraseDelayMillis(DELAY_MILLIS),
+                TestOptions.smallSegments(partitions, 1).withEraseDelayMillis(DELAY_MILLIS),
                 new SegmentLengths(
                         Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 5, /* maxParts= */ 2),
                 background,

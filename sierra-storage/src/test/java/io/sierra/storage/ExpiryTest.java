@@ -52,10 +52,7 @@ final class ExpiryTest {
         background = new SteppedBackground(2);
         return EventStore.open(
                 disk,
-                StoreOptions.defaults()
-                        .withPartitioning(partitions, 1)
-                        .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                        .withEraseDelayMillis(HOUR),
+                TestOptions.smallSegments(partitions, 1).withEraseDelayMillis(HOUR),
                 new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 50),
                 background,
                 (InstantSource) () -> Instant.ofEpochMilli(nowMillis),

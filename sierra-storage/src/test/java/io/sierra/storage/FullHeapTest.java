@@ -3,6 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A store in a process of its own, whose heap is really full. */
+@IntegrationTest
 final class FullHeapTest {
     @Test
     void heapThatIsFullBetweenAppends_costsNoBucket(@TempDir Path directory) throws Exception {

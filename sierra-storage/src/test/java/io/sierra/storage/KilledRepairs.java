@@ -7,6 +7,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairRun;
+import io.sierra.testing.Scale;
 import java.io.IOException;
 import java.time.Instant;
 
@@ -24,7 +25,8 @@ final class KilledRepairs {
     private KilledRepairs() {}
 
     /**
-     * Kills repairs at each point at which they leave another disk, and lets one complete.
+     * Kills repairs at each point at which they leave another disk, and lets one complete. Callers
+     * are {@code @Scaled}.
      *
      * @param meta of the store, whose own file may be damaged
      */
@@ -34,7 +36,7 @@ final class KilledRepairs {
         FaultyDevice whole = new FaultyDevice(damaged.copy());
         RepairRun.carryOut(StoreFiles.of(whole, meta), plan, at, _ -> {});
         int end = Math.toIntExact(whole.faults().count());
-        for (int operations : whole.faults().crashPoints()) {
+        for (int operations : Scale.sample(whole.faults().crashPoints(), 5)) {
             MemoryDevice attempt = damaged.copy();
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);

@@ -19,6 +19,7 @@ import io.sierra.storage.io.Pause;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -39,10 +40,7 @@ import org.junit.jupiter.api.Timeout;
 final class LoadingTest {
     private static final int SEALED_SEGMENTS = 3;
     private static final int LENGTH_OFFSET = 12;
-    private static final StoreOptions WAITING =
-            StoreOptions.defaults()
-                    .withPartitioning(4, 2)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions WAITING = TestOptions.smallSegments(4, 2);
     private static final StoreOptions AT_ONCE = WAITING.withMaxRebuildBytesAtOpen(0);
 
     private final MemoryDevice disk = new MemoryDevice();
@@ -64,7 +62,7 @@ final class LoadingTest {
             }
             for (Bucket bucket : first.buckets()) {
                 while (bucket.store().status().index().pendingSeals() > 0) {
-                    Thread.onSpinWait();
+                    Polling.pause();
                 }
             }
         }
@@ -95,7 +93,7 @@ final class LoadingTest {
         AppendResult result =
                 store.append(key(partitionId), List.of(StoreOnDisk.event(partitionId, payload)));
         while (result instanceof AppendResult.Refused(Failure.MailboxFull _)) {
-            Thread.onSpinWait(); // indexes are being written
+            Polling.pause(); // indexes are being written
             result =
                     store.append(
                             key(partitionId), List.of(StoreOnDisk.event(partitionId, payload)));
@@ -323,7 +321,7 @@ final class LoadingTest {
         pause.awaitReached();
         Thread closing = Thread.ofPlatform().start(this::closeStore);
         while (closing.getState() != Thread.State.WAITING) {
-            Thread.onSpinWait(); // waits for the work under way
+            Polling.pause(); // waits for the work under way
         }
         pause.release();
         closing.join();

@@ -31,10 +31,7 @@ import org.junit.jupiter.api.Test;
 final class LongIdsTest {
     private static final StreamId SHORT = StreamId.of("größe".repeat(9) + "x");
     private static final StreamId LONG = StreamId.of("客户客".repeat(28) + "户");
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(1, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(1, 1);
 
     private final MemoryDevice disk = new MemoryDevice();
 

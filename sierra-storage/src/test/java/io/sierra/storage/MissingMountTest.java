@@ -26,10 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A segment is a link into a directory that is not always there. */
 final class MissingMountTest {
     private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(1, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                    .withEraseDelayMillis(0);
+            TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
     private static final int EVENTS = 100;
 
     @TempDir private Path home;

@@ -21,6 +21,8 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventView;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -44,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Stores of earlier versions open whole. Each is named after the commit that wrote it; the archives
  * are described beside them.
  */
+@IntegrationTest
 final class OldStoresTest {
     private static final int NANOS_PER_MILLI = 1_000_000;
 
@@ -272,7 +275,7 @@ final class OldStoresTest {
                                 new byte[10_000]);
                 AppendResult result = store.append(event.key(), List.of(next));
                 while (result instanceof AppendResult.Refused(Failure.MailboxFull _)) {
-                    Thread.onSpinWait(); // until indexes are written
+                    Polling.pause(); // until indexes are written
                     result = store.append(event.key(), List.of(next));
                 }
                 assertThat(result)

@@ -10,6 +10,9 @@ import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -19,13 +22,15 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Counts and lists of many streams, whose catalogue is in parts, merged files and memory. */
+@IntegrationTest
 final class PrefixCountTest {
     private static final int PARTITIONS = 5;
     private static final int MAX_STEPS = 10_000;
@@ -39,7 +44,10 @@ final class PrefixCountTest {
                     "o",
                     "order-with-a-long-common-beginning-");
     private static final StoreOptions OPTIONS =
-            StoreOptions.defaults().withPartitioning(PARTITIONS, 1).withSegmentSizeBytes(4 << 20);
+            StoreOptions.defaults()
+                    .withPartitioning(PARTITIONS, 1)
+                    .withSegmentSizeBytes(4 << 20)
+                    .withIndexBytes(2 << 20);
     private static final SegmentLengths LENGTHS =
             new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, /* maxParts= */ 4);
 
@@ -115,8 +123,13 @@ final class PrefixCountTest {
         assertThat(listed).isEqualTo(expected.subList(0, listed.size()));
     }
 
+    static LongStream seeds() {
+        return Seeds.from(1, 1, 3);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
+    @Scaled
     void throughMergesCrashesAndDamage_eachEventIsCountedOnce(long seed) throws IOException {
         Random random = new Random(seed);
         for (int round = 0; round < 130; round++) {

@@ -2,9 +2,13 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
+import io.sierra.testing.Scale;
+import io.sierra.testing.Scaled;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -17,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rebuilds of a closed store's indexes, some of them interrupted. */
+@IntegrationTest
 final class ReindexTest {
     private static final int SEGMENTS = 9;
     private static final int PARTITIONS = 2;
@@ -64,6 +69,7 @@ final class ReindexTest {
     /** A server can use what a power loss leaves, and a repeated command repairs it. */
     @ParameterizedTest(name = "all that was not synced is lost: {0}")
     @ValueSource(booleans = {true, false})
+    @SystemTest
     void interruptedAnywhere_leavesAStoreThatOpens(boolean losing) throws IOException {
         MemoryDevice whole = disk.disk().crashKeepingAllUnsynced();
         boolean interrupted = true;

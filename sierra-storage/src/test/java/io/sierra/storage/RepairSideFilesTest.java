@@ -11,6 +11,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.MetaPatcher;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Power losses at each operation of a repair. */
+@Scaled
 final class RepairSideFilesTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
     private static final String NOTES = "buckets/00000/damage.json";

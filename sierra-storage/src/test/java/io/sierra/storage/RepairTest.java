@@ -22,6 +22,9 @@ import io.sierra.storage.repair.RepairReport;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -37,6 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
 /** A damaged store gets back all that its backups have, wherever the repair is killed. */
+@IntegrationTest
 final class RepairTest {
     /** Each {@link Harm} after which the rest of the log is unknown. */
     private static final String LOST_END = "OPEN_(CUT_.*|MISSING|ZEROED|DIRECTORY_MISSING)";
@@ -45,10 +49,7 @@ final class RepairTest {
     private static final int PARTITIONS = 3;
     private static final int SEGMENTS = 4;
 
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(PARTITIONS, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(PARTITIONS, 1);
 
     private StoreOnDisk disk;
     private final MemoryDevice target = new MemoryDevice();
@@ -249,6 +250,7 @@ final class RepairTest {
     @EnumSource(
             value = Harm.class,
             names = {"TWO_PLACES", "MISSING", "OPEN_BODY"})
+    @Scaled
     void repairThatIsKilledAnywhere_isCompletedByTheNext(Harm harm) throws IOException {
         backUp();
         harm(harm);
@@ -370,7 +372,7 @@ final class RepairTest {
                         StoreOnDisk.key(i % PARTITIONS),
                         List.of(StoreOnDisk.event(i % PARTITIONS, "z".repeat(9_000))));
                 while (store.bucket(0).status().index().pendingSeals() > 0) {
-                    Thread.onSpinWait();
+                    Polling.pause();
                 }
             }
         }

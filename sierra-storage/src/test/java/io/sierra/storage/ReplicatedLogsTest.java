@@ -11,6 +11,7 @@ import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -26,10 +27,7 @@ final class ReplicatedLogsTest {
     private static final long FIRST_TERM = 1_024;
     private static final long LATER_TERM = 2_049;
 
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(2, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(2, 1);
 
     private final Replica leader = new Replica();
     private final Replica follower = new Replica();
@@ -96,7 +94,7 @@ final class ReplicatedLogsTest {
 
         void awaitIndexes() {
             while (bucket().status().index().pendingSeals() > 0) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
         }
 

@@ -1,12 +1,16 @@
 package io.sierra.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /** Runs a simulation with many seeds on several threads. */
 public final class SimulationRun {
@@ -29,6 +33,23 @@ public final class SimulationRun {
         this.simulation = simulation;
         this.next = new AtomicLong(first);
         this.end = end;
+    }
+
+    /**
+     * Runs consecutive seeds on all processors, and fails with the commands that replay failed
+     * seeds.
+     *
+     * @param option the option of {@code bin/simulate} that selects the simulation
+     */
+    public static void assertPasses(String option, Simulation simulation, LongStream seeds) {
+        LongSummaryStatistics range = seeds.summaryStatistics();
+        SimulationRun run = new SimulationRun(simulation, range.getMin(), range.getMax() + 1);
+
+        run.run(Runtime.getRuntime().availableProcessors(), () -> false, _ -> {});
+
+        assertThat(run.failures())
+                .withFailMessage(() -> Simulate.describe(option, run.failures()))
+                .isEmpty();
     }
 
     /**

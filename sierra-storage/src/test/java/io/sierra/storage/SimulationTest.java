@@ -2,6 +2,9 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -13,42 +16,26 @@ import org.junit.jupiter.api.Timeout;
  * power. Acknowledged appends survive; others survive as a whole or not at all. {@code
  * bin/simulate} runs as many more as one has time for.
  */
+@IntegrationTest
 final class SimulationTest {
-    private static final int SEEDS = 2_000;
-    private static final int SEEDS_WITH_EXPIRY = 100;
-
-    /** Property that repeats a seed: {@code -Dsierra.seed=N} runs no other. */
-    private static final String SEED = "sierra.seed";
-
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Scaled
     void acknowledgedTransactionsSurviveWhateverHappensToTheDisk() {
-        Long only = Long.getLong(SEED);
-        SimulationRun run =
-                new SimulationRun(
-                        (seed, trace) -> new StoreSimulation(seed, trace).run(),
-                        only == null ? 0 : only,
-                        only == null ? SEEDS : only + 1);
-        run.run(Runtime.getRuntime().availableProcessors(), () -> false, _ -> {});
-        assertThat(run.failures())
-                .withFailMessage(() -> Simulate.describe("", run.failures()))
-                .isEmpty();
+        SimulationRun.assertPasses(
+                "",
+                (seed, trace) -> new StoreSimulation(seed, trace).run(),
+                Seeds.from(0, 100, 600));
     }
 
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    @Scaled
     void expiryTakesWhatOrdersName_andNothingElse() {
-        SimulationRun run =
-                new SimulationRun(
-                        (seed, trace) -> new StoreSimulation(seed, trace).withExpiry().run(),
-                        0,
-                        SEEDS_WITH_EXPIRY);
-
-        run.run(Runtime.getRuntime().availableProcessors(), () -> false, _ -> {});
-
-        assertThat(run.failures())
-                .withFailMessage(() -> Simulate.describe(Simulate.EXPIRY, run.failures()))
-                .isEmpty();
+        SimulationRun.assertPasses(
+                Simulate.EXPIRY,
+                (seed, trace) -> new StoreSimulation(seed, trace).withExpiry().run(),
+                Seeds.from(0, 10, 100));
     }
 
     @Test

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.Faults.Operation;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
+import io.sierra.testing.Scale;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The file that is prepared for the next segment: taken when it is there, never missed. */
 @Timeout(120)
+@IntegrationTest
 final class SpareSegmentTest {
     private static final String SPARE = "buckets/00000/spare.evts";
 
@@ -40,7 +45,7 @@ final class SpareSegmentTest {
 
     private static void awaitSpare(StoreOnDisk disk) throws IOException {
         while (!disk.disk().exists(SPARE) || sizeOf(disk, SPARE) < SEGMENT_BYTES) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20)); // most likely it is synced then
     }
@@ -122,9 +127,10 @@ final class SpareSegmentTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Scaled
     void endInTheMiddleOfTakingTheSpare_losesNothing(boolean powerIsLost) throws IOException {
         boolean finished = false;
-        for (int operations = 0; !finished; operations++) {
+        for (int operations = 0; !finished; operations += Scale.choose(5, 1)) {
             try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
                 List<String> appended = appendUntilWanted(disk);
                 awaitSpare(disk);
@@ -163,7 +169,7 @@ final class SpareSegmentTest {
                 }
                 assertThat(disk.payloads(0)).hasSize(appended).hasSizeGreaterThan(56);
                 while (disk.disk().exists(SPARE)) {
-                    Thread.onSpinWait(); // an attempt is still under way
+                    Polling.pause(); // an attempt is still under way
                 }
             }
         }

@@ -20,6 +20,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -36,10 +37,7 @@ final class StoreOnDisk implements AutoCloseable {
     private EventStore store;
 
     StoreOnDisk(int partitions) throws IOException {
-        this(
-                StoreOptions.defaults()
-                        .withPartitioning(partitions, 1)
-                        .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES));
+        this(TestOptions.smallSegments(partitions, 1));
     }
 
     StoreOnDisk(StoreOptions options) throws IOException {
@@ -100,7 +98,7 @@ final class StoreOnDisk implements AutoCloseable {
     AppendResult.Appended append(PartitionKey key, List<NewEvent> events) {
         AppendResult result = store.append(key, events);
         while (result instanceof AppendResult.Refused(Failure.MailboxFull _)) {
-            Thread.onSpinWait();
+            Polling.pause();
             result = store.append(key, events);
         }
         assertThat(result).isInstanceOf(AppendResult.Appended.class);
@@ -254,7 +252,7 @@ final class StoreOnDisk implements AutoCloseable {
     /** Waits until the indexes of all sealed segments are in files. */
     void awaitIndexes() {
         while (bucket().status().index().pendingSeals() > 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
     }
 
@@ -262,7 +260,7 @@ final class StoreOnDisk implements AutoCloseable {
     void awaitMerges() {
         awaitIndexes();
         while (bucket().status().index().segmentTables() >= IndexOptions.DEFAULT_FAN_OUT) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
     }
 

@@ -90,7 +90,7 @@ final class StoreSimulation {
                         partitioning,
                         StoreOptions.MIN_SEGMENT_BYTES,
                         random.nextInt(3) * 2_000L,
-                        Long.MAX_VALUE,
+                        /* indexBytes= */ 1 << 20,
                         random.nextInt(10) == 0 ? random.nextInt(1, 5) : 200,
                         isEven(seed) ? 0 : Long.MAX_VALUE,
                         /* eraseDelayMillis= */ random.nextInt(3) * 2L);

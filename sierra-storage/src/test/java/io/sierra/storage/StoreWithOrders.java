@@ -35,11 +35,7 @@ final class StoreWithOrders implements AutoCloseable {
     private static final long HOUR = 3_600_000;
     private static final int SETTLE_LIMIT = 500;
 
-    static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(1, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                    .withEraseDelayMillis(HOUR);
+    static final StoreOptions OPTIONS = TestOptions.smallSegments(1, 1).withEraseDelayMillis(HOUR);
 
     /** Gives each life other ids. */
     private static final AtomicLong SEEDS = new AtomicLong();

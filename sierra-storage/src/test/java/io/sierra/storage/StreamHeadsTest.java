@@ -21,10 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Ends of more streams than the writer's cache holds: eight heads, in one set. */
 final class StreamHeadsTest {
     private static final StoreOptions TINY_CACHE =
-            StoreOptions.defaults()
-                    .withPartitioning(2, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                    .withCacheBytes(0);
+            TestOptions.smallSegments(2, 1).withCacheBytes(0);
     private static final int STREAMS = 100;
 
     private static ExpectedVersion before(long streamVersion) {

@@ -28,12 +28,7 @@ class TakenStoreTest {
 
     @BeforeEach
     void open() throws IOException {
-        store =
-                EventStore.open(
-                        directory,
-                        StoreOptions.defaults()
-                                .withPartitioning(1, 1)
-                                .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES));
+        store = EventStore.open(directory, TestOptions.smallSegments(1, 1));
         bucket = store.bucket(0);
         data = directory.resolve("buckets/00000/segments/0000000000/data.evts");
         assertThat(append()).isInstanceOf(AppendResult.Appended.class);

@@ -17,6 +17,7 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -29,10 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** A store whose entries wait for a quorum, or never get one. */
 final class UnconfirmedSuffixTest {
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(2, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(2, 1);
 
     /** Partition whose other replicas do not answer. */
     private static final int CUT_OFF = 0;
@@ -117,7 +115,7 @@ final class UnconfirmedSuffixTest {
             AppendResult result = append(HEALTHY, payload);
             if (result instanceof AppendResult.Refused(Failure failure)) {
                 assertThat(failure).isInstanceOf(Failure.MailboxFull.class); // indexes are late
-                Thread.onSpinWait();
+                Polling.pause();
             }
         }
     }
@@ -173,7 +171,7 @@ final class UnconfirmedSuffixTest {
 
     private void awaitIndexes() {
         while (bucket().status().index().pendingSeals() > 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
     }
 

@@ -11,6 +11,9 @@ import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.FileChannel;
@@ -27,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Pages of a mapped file that the disk cannot read, as after a cut of the file. Reads run in a
  * process of their own, as they might end it.
  */
+@IntegrationTest
 final class UnreadablePagesTest {
     private static final String SURVIVED = "survived";
     private static final String FRAMES = "frames";
@@ -36,6 +40,7 @@ final class UnreadablePagesTest {
 
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"-Xint", "-XX:TieredStopAtLevel=1", "-XX:+TieredCompilation"})
+    @SystemTest
     void readsOfFrames_fail(String compilation) throws Exception {
         assertSurvives(compilation, FRAMES);
     }
@@ -43,6 +48,7 @@ final class UnreadablePagesTest {
     /** The page may have been good at the first read. */
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"-Xint", "-XX:TieredStopAtLevel=1", "-XX:+TieredCompilation"})
+    @SystemTest
     void index_isMadeAgain(String compilation) throws Exception {
         assertSurvives(compilation, INDEX);
     }
@@ -88,12 +94,7 @@ final class UnreadablePagesTest {
 
         private Reader(Path directory) throws IOException {
             file = directory.resolve(new SegmentId(0, 0, 0).dataFile());
-            store =
-                    EventStore.open(
-                            directory,
-                            StoreOptions.defaults()
-                                    .withPartitioning(1, 1)
-                                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES));
+            store = EventStore.open(directory, TestOptions.smallSegments(1, 1));
         }
 
         public static void main(String[] arguments) throws IOException {
@@ -112,7 +113,7 @@ final class UnreadablePagesTest {
             fill(EVENTS, rounds);
             // An idle bucket notes its durable end, which would make the cut file long again.
             while (endsWithEvents()) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             cut("data.evts", 2L * (PAYLOAD.length() + OVERHEAD_BYTES));
             for (int i = 2; i < EVENTS; i++) {
@@ -137,7 +138,7 @@ final class UnreadablePagesTest {
         private void loseIndex(int rounds) throws IOException {
             fill(2 * EVENTS, rounds);
             while (store.bucket(0).status().index().segmentTables() == 0) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             fill(0, rounds);
             for (String name : List.of("index.eidx", "partition.pidx", "stream.sidx")) {

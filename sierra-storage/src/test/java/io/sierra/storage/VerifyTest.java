@@ -25,6 +25,9 @@ import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scale;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -41,6 +44,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A store of ten segments, whole and damaged in every way, as {@code verify} sees it. */
+@IntegrationTest
 final class VerifyTest {
     private static final int SEGMENTS = 10;
 
@@ -348,9 +352,10 @@ final class VerifyTest {
     }
 
     @Test
+    @Scaled
     void flippedByteOfASegment_isOneFinding() throws IOException {
         long end = disk.frames(4).getLast().end();
-        for (long offset = 0; offset < end; offset += 197) {
+        for (long offset = 0; offset < end; offset += 197 * Scale.choose(5, 1)) {
             disk.flip(4, offset);
             assertThat(verify().findings).as("byte %d of %d", offset, end).hasSizeLessThan(2);
             disk.flip(4, offset);

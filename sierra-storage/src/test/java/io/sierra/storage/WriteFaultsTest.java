@@ -5,6 +5,7 @@ import static io.sierra.storage.StoreOnDisk.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -121,10 +122,7 @@ final class WriteFaultsTest {
     void failedSync_leavesTheOtherBucketsAlone() throws IOException {
         MemoryDevice disk = new MemoryDevice();
         FaultyDevice device = new FaultyDevice(disk);
-        StoreOptions options =
-                StoreOptions.defaults()
-                        .withPartitioning(2, 2)
-                        .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+        StoreOptions options = TestOptions.smallSegments(2, 2);
         try (EventStore store = EventStore.open(device, options)) {
             device.faults().failOnce(Operation.SYNC, 1);
             assertWriteFailed(store.append(key(0), List.of(event(0, "a"))));
@@ -171,6 +169,7 @@ final class WriteFaultsTest {
     /** The new segment may be on disk by then, and the next start would begin at its checkpoint. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @SystemTest
     void rollOverThatFailsAtAnyPoint_losesNothingThatIsAcknowledgedAfterwards(boolean powerIsLost)
             throws IOException {
         int failed = 0;

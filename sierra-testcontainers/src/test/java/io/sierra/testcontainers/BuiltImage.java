@@ -82,9 +82,6 @@ public final class BuiltImage {
 
     private static void require(boolean condition, String problem) {
         String message = "SKIPPED: the image is not tested: " + problem;
-        if (!condition) {
-            System.out.println(message); // a skipped test is easily overlooked in a report
-        }
         assumeTrue(condition, message);
     }
 }

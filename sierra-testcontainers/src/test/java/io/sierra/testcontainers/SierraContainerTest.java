@@ -7,6 +7,7 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.model.Bind;
 import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.Volume;
+import io.sierra.testing.SystemTest;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ import org.testcontainers.DockerClientFactory;
 import redis.clients.jedis.Jedis;
 
 /** Tests containers with the image of this build. */
+@SystemTest
 class SierraContainerTest {
     private static final int STOP_SECONDS = 60;
 

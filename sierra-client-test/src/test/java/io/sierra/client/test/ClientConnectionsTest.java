@@ -20,6 +20,8 @@ import io.sierra.client.UnreadableEventException;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.ChildJvm;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A store that is away for a while, or that only some ways lead to; and what the client tells of
  * it.
  */
+@IntegrationTest
 class ClientConnectionsTest {
     private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -205,7 +208,8 @@ class ClientConnectionsTest {
         Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.2 db\n127.0.0.1 db\n");
         Process program =
                 new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                ChildJvm.JAVA,
+                                ChildJvm.QUICK_START,
                                 "-Djdk.net.hosts.file=" + hosts,
                                 "-cp",
                                 Java17Test.classPath(),

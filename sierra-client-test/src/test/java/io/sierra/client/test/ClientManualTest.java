@@ -4,6 +4,7 @@ import static java.math.BigDecimal.ZERO;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -28,6 +29,8 @@ import io.sierra.client.test.ClientManualTest.OrderEvent.Paid;
 import io.sierra.client.test.ClientManualTest.OrderEvent.Placed;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.ChildJvm;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -47,6 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the examples of docs/client.md are in this file, compile and work. */
+@IntegrationTest
 class ClientManualTest {
     private static final Path MANUAL = Path.of("..", "docs", "client.md");
     private static final Path HERE =
@@ -107,6 +111,7 @@ class ClientManualTest {
     }
 
     @Test
+    @SystemTest
     void wholeApplication_runs(@TempDir Path folder) throws Exception {
         Matcher program = EXAMPLE.matcher(Files.readString(MANUAL));
         while (program.find() && !program.group(1).contains("void main(")) {
@@ -117,8 +122,8 @@ class ClientManualTest {
             Files.writeString(source, program.group(1).replace("localhost:9090", server.address()));
             Process run =
                     new ProcessBuilder(
-                                    Path.of(System.getProperty("java.home"), "bin", "java")
-                                            .toString(),
+                                    ChildJvm.JAVA,
+                                    ChildJvm.QUICK_START,
                                     "-cp",
                                     Java17Test.classPath(),
                                     source.toString())

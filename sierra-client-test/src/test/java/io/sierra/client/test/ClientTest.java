@@ -21,6 +21,7 @@ import io.sierra.client.TypedEvents;
 import io.sierra.client.UnreadableEventException;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Typical uses of the client. The store in memory has to answer like the server. */
 @ParameterizedClass(name = "server: {0}")
 @ValueSource(booleans = {false, true})
+@IntegrationTest
 class ClientTest {
     private static final Orders.Event PLACED =
             new Orders.Placed("客户-9", new BigDecimal("12.50"), "EUR");

@@ -3,15 +3,19 @@ package io.sierra.client.test;
 import io.sierra.client.Processor;
 import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.Subscription;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The faults with the client's own transactions. */
 @ParameterizedClass(name = "{0}")
-@ValueSource(strings = {"H2", "PostgreSQL", "MariaDB"})
+@MethodSource("io.sierra.client.test.TestDatabases#kinds")
+@Scaled
+@IntegrationTest
 class DatabaseFaultsTest extends DatabaseFaults {
     DatabaseFaultsTest(String kind) throws IOException, SQLException {
         super(kind);

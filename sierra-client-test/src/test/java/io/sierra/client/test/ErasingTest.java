@@ -22,6 +22,7 @@ import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Erased events. The store in memory has to answer like the server. */
 @ParameterizedClass(name = "server: {0}")
 @ValueSource(booleans = {false, true})
+@IntegrationTest
 class ErasingTest {
     private static final Orders.Event PLACED = new Orders.Placed("客户-9", BigDecimal.TEN, "EUR");
     private static final Orders.Event PAID = new Orders.Paid("p-1");

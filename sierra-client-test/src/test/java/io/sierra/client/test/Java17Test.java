@@ -2,11 +2,13 @@ package io.sierra.client.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.SierraClient;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
@@ -21,16 +23,14 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /** Checks that programs on Java 17 can use the client and its fixtures. */
+@SystemTest
 class Java17Test {
     private static final Path SYSTEM_JDKS = Path.of("/usr/lib/jvm");
 
     @Test
     void programOnJava17_usesClientAndFixtures() throws Exception {
         Optional<Path> java = findJava17();
-        if (java.isEmpty()) {
-            System.err.println("SKIPPED: the client is not tested on Java 17, which is not here");
-        }
-        Assumptions.assumeTrue(java.isPresent(), "no Java 17");
+        Assumptions.assumeTrue(java.isPresent(), "SKIPPED: the client on Java 17: no JDK 17 is installed");
         Process program =
                 new ProcessBuilder(
                                 java.orElseThrow().toString(),

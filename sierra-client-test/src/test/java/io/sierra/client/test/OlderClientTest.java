@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.SystemTest;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client of an earlier release at trimmed streams: why writers are upgraded first. */
+@SystemTest
 class OlderClientTest {
     private static final String RELEASE = "f8244ad8";
 
@@ -105,13 +107,7 @@ class OlderClientTest {
         } catch (IOException _) {
             isThere = false;
         }
-        if (!isThere) {
-            System.err.println(
-                    "SKIPPED: the client of "
-                            + RELEASE
-                            + " is not tested: git or its history is not here");
-        }
-        Assumptions.assumeTrue(isThere, "no sources of " + RELEASE);
+        Assumptions.assumeTrue(isThere, "SKIPPED: the client of " + RELEASE + ": git or its history is missing");
         return archive;
     }
 }

@@ -17,6 +17,8 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -44,11 +46,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Projections into databases. */
 @ParameterizedClass(name = "{0}")
-@ValueSource(strings = {"H2", "PostgreSQL", "MariaDB"})
+@MethodSource("io.sierra.client.test.TestDatabases#kinds")
+@Scaled
+@IntegrationTest
 class ProcessorTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int STREAMS = 16;

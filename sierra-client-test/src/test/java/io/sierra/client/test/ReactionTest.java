@@ -14,6 +14,9 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scale;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -29,17 +32,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Reactions to single events, with positions in the event store, a file or a database. */
 @ParameterizedClass(name = "{0}")
-@ValueSource(strings = {"event store", "file", "H2", "PostgreSQL", "MariaDB"})
+@MethodSource("kinds")
+@Scaled
+@IntegrationTest
 class ReactionTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int STREAMS = 16;
@@ -54,6 +60,12 @@ class ReactionTest {
 
     @TempDir private Path folder;
     private final List<Subscription> started = new ArrayList<>();
+
+    static Stream<String> kinds() {
+        return Stream.concat(
+                TestDatabases.kinds(),
+                Scale.isFull() ? Stream.empty() : Stream.of("event store", "file"));
+    }
 
     ReactionTest(String place) throws IOException, SQLException {
         this.place = place;

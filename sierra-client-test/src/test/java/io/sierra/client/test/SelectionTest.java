@@ -18,6 +18,9 @@ import io.sierra.client.Subscription;
 import io.sierra.client.Subscription.Status;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scale;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -32,17 +35,20 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Releases that select different events in one processor, wherever it keeps its positions. */
 @ParameterizedClass(name = "{0}")
-@ValueSource(strings = {"H2", "PostgreSQL", "MariaDB", "folder", "stream"})
+@MethodSource("kinds")
+@Scaled
+@IntegrationTest
 class SelectionTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -71,6 +77,12 @@ class SelectionTest {
     private final List<String> handled = new CopyOnWriteArrayList<>();
 
     @TempDir private Path folder;
+
+    static Stream<String> kinds() {
+        return Stream.concat(
+                TestDatabases.kinds(),
+                Scale.isFull() ? Stream.empty() : Stream.of("folder", "stream"));
+    }
 
     SelectionTest(String kind) throws IOException, SQLException {
         this.kind = kind;

@@ -3,6 +3,8 @@ package io.sierra.client.test;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.sierra.testing.Scale;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -28,6 +30,11 @@ public final class TestDatabases {
     private static final Map<String, String> SERVERS = new HashMap<>();
 
     private TestDatabases() {}
+
+    /** Returns the kinds of database for a {@link Scaled} test: the servers only at full scale. */
+    public static Stream<String> kinds() {
+        return Scale.isFull() ? Stream.of("PostgreSQL", "MariaDB") : Stream.of("H2");
+    }
 
     /** Opens an empty database, or skips the test if it is not there. */
     public static DataSource open(String kind) throws IOException, SQLException {
@@ -61,10 +68,7 @@ public final class TestDatabases {
             url = start(script);
             SERVERS.put(script, url);
         }
-        if (url.isEmpty()) {
-            System.err.println("SKIPPED: projections are not tested with bin/" + script);
-        }
-        assumeTrue(!url.isEmpty(), "the server is not installed");
+        assumeTrue(!url.isEmpty(), "SKIPPED: bin/" + script + " finds no database server");
         return url;
     }
 

@@ -19,6 +19,9 @@ import io.sierra.client.TypedEvents;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.Seeds;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,6 +41,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The store in memory and a server get the same operations, and have to answer alike. */
+@IntegrationTest
 class TestStoreTest {
     private static final int OPERATIONS = 80;
     private static final String ID = "00000000-0000-4000-8000-000000000001";
@@ -301,12 +305,12 @@ class TestStoreTest {
     }
 
     static LongStream seeds() {
-        Long given = Long.getLong("sierra.seed");
-        return given == null ? LongStream.range(0, 10) : LongStream.of(given);
+        return Seeds.from(0, 3, 10);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
+    @Scaled
     void randomOperations_haveTheSameResults(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < OPERATIONS; i++) {

@@ -25,6 +25,7 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Trimmed streams. The store in memory has to answer like the server. */
 @ParameterizedClass(name = "server: {0}")
 @ValueSource(booleans = {false, true})
+@IntegrationTest
 class TrimmingTest {
     private static final Orders.Event PLACED = new Orders.Placed("客户-9", BigDecimal.TEN, "EUR");
     private static final Orders.Command ADD = new Orders.Add(BigDecimal.ONE);

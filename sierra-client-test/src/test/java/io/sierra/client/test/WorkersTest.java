@@ -3,6 +3,7 @@ package io.sierra.client.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.client.Appended;
 import io.sierra.client.EventTypes;
 import io.sierra.client.RawEvent;
@@ -19,6 +20,7 @@ import io.sierra.client.test.Orders.Paid;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Workers that share a stream of a real server. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class WorkersTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String IN = "{客户}:in";
@@ -351,6 +354,7 @@ class WorkersTest {
     }
 
     @Test
+    @SystemTest
     void workers_outliveEachNode_andEachResultExistsOnce(@TempDir Path directory) throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
             cluster.startAll();

@@ -26,6 +26,7 @@ import io.sierra.storage.read.PartitionUnreachableException;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node with an empty store, and two that have all events. */
+@IntegrationTest
 final class RemotePartitionsTest {
     private static final int NODES = 3;
     private static final int EVENTS = 400;

@@ -13,6 +13,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.NewEvents;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.TestOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.bucket.Bucket;
@@ -37,10 +38,7 @@ final class ReplicaAgentTest {
     private static final long TERM = 1_024;
     private static final long TICK_NANOS = 20_000_000;
 
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(2, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final StoreOptions OPTIONS = TestOptions.smallSegments(2, 1);
 
     private final MemoryDevice disk = MemoryDevice.copyingOnWrite();
     private final List<Message> sent = new ArrayList<>();

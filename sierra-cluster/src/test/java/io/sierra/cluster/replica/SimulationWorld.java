@@ -46,7 +46,7 @@ record SimulationWorld(
                         new Partitioning(partitions, buckets),
                         segmentBytes,
                         random.nextInt(3) * 2_000L,
-                        Long.MAX_VALUE,
+                        /* indexBytes= */ 1 << 20,
                         /* maxMappings= */ 200,
                         random.nextBoolean() ? 0 : Long.MAX_VALUE,
                         /* eraseDelayMillis= */ random.nextInt(2_000));

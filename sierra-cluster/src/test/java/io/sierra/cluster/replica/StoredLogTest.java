@@ -11,6 +11,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.SteppedReplica;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.TestOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.BucketStore;
@@ -38,10 +39,7 @@ final class StoredLogTest {
     private static final long TERM = 1_024;
     private static final long HOUR = 3_600_000;
     private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(1, 1)
-                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
-                    .withEraseDelayMillis(HOUR);
+            TestOptions.smallSegments(1, 1).withEraseDelayMillis(HOUR);
 
     private final Random random = new Random(1);
     private long nowMillis = 1_700_000_000_000L;

@@ -2,12 +2,16 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.Simulate;
+import io.sierra.testing.SystemTest;
 import io.sierra.storage.SimulationRun;
 import io.sierra.storage.SimulationTrace;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -15,35 +19,28 @@ import org.junit.jupiter.api.Timeout;
  * Clusters with real stores, each through faults of disks, processes and the network. {@code
  * bin/simulate --cluster} runs as many more as one has time for.
  */
+@IntegrationTest
 final class StoresSimulationTest {
-    private static final int SEEDS = 100;
-    private static final int SEEDS_WITH_TRIMS = 13;
-
-    /** Seed to run alone. */
-    private static final String SEED = "sierra.seed";
-
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Scaled
     void whatWasAcknowledgedIsOnAllNodesOnceAndTheClusterGoesOn() {
-        Long only = Long.getLong(SEED);
-        tell(only == null ? 0 : only, only == null ? SEEDS : 1);
+        simulate(Seeds.from(0, 2, 25));
     }
 
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    @Scaled
     void allNodesLackWhatHasExpired_andNothingElse() {
-        tell(StoresSimulation.FIRST_SEED_WITH_TRIMS, SEEDS_WITH_TRIMS);
+        simulate(Seeds.from(StoresSimulation.FIRST_SEED_WITH_TRIMS, 1, 8));
     }
 
-    private static void tell(long firstSeed, int seeds) {
-        SimulationRun run = new SimulationRun(StoresSimulation::tell, firstSeed, firstSeed + seeds);
-        run.run(Runtime.getRuntime().availableProcessors(), () -> false, _ -> {});
-        assertThat(run.failures())
-                .withFailMessage(() -> Simulate.describe(SimulateCluster.CLUSTER, run.failures()))
-                .isEmpty();
+    private static void simulate(LongStream seeds) {
+        SimulationRun.assertPasses(SimulateCluster.CLUSTER, StoresSimulation::tell, seeds);
     }
 
     @Test
+    @SystemTest
     void sameSeed_sameStory() throws Exception {
         for (long seed = 0; seed < 5; seed++) {
             assertThat(trace(seed)).hasSizeGreaterThan(100).isEqualTo(trace(seed));

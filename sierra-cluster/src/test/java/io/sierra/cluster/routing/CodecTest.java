@@ -15,6 +15,7 @@ import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.testing.IntegrationTest;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@IntegrationTest
 final class CodecTest {
     private static final PartitionKey KEY = new PartitionKey(-1, 0x8000_0000_0000_0001L);
     private static final EventId ID = new EventId(Long.MIN_VALUE, Long.MAX_VALUE);

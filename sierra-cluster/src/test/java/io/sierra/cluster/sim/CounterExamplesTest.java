@@ -9,6 +9,7 @@ import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.ReplicaLog;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.sim.Links.Topology;
+import io.sierra.testing.IntegrationTest;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * Steps by which a protocol without one of its rules loses something, numbered as in {@code
  * docs/replication.md}. A log always begins with the list of members, as entry 1.
  */
+@IntegrationTest
 final class CounterExamplesTest {
     private final Stage stage = new Stage(3);
     private final SimulatedNode a = stage.a;

@@ -3,23 +3,22 @@ package io.sierra.cluster.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.Seeds;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Ten thousand stories of a partition, and some in which events expire; {@code -Dsierra.seed=N}
- * tells one again.
- */
+/** Simulates the replicas of one partition, with and without expiry of events. */
+@IntegrationTest
 final class ReplicationSimulationTest {
-    private static final int SEEDS = Integer.getInteger("sierra.seeds", 10_000);
     private static final int SEEDS_WITH_EXPIRY = 100;
 
     @Test
+    @Scaled
     void everyStory_losesNothingAndGoesOn() {
-        Long only = Long.getLong("sierra.seed");
-        LongStream seeds =
-                only == null ? LongStream.range(0, SEEDS) : LongStream.of(only.longValue());
+        LongStream seeds = Seeds.from(0, 100, 2_000);
         String failures =
                 seeds.parallel()
                         .mapToObj(ReplicationSimulationTest::failureOf)

@@ -2,6 +2,7 @@ package io.sierra.cluster.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.Scaled;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command.PartitionSelector;
@@ -22,6 +23,7 @@ import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.testing.IntegrationTest;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -49,6 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Polls over a real log; tests decide when they are notified. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
+@Scaled
 final class LongPollTest {
     /** Home of user-123. */
     private static final int PARTITION = 21;

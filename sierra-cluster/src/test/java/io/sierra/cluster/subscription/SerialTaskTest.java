@@ -3,6 +3,10 @@ package io.sierra.cluster.subscription;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.testing.Polling;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -18,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@IntegrationTest
+@Scaled
 final class SerialTaskTest {
     private static final int SIGNALLERS = 4;
     private static final int SIGNALS = 20_000;
@@ -56,7 +62,7 @@ final class SerialTaskTest {
     }
 
     static LongStream seeds() {
-        return TestSeeds.of(3);
+        return Seeds.from(1, 1, 3);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
@@ -105,10 +111,14 @@ final class SerialTaskTest {
                 }
                 task.ask();
                 long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-                while (task.seen < 2 * n) {
-                    assertThat(System.nanoTime()).as("lost signal %d", n).isLessThan(deadline);
-                    Thread.onSpinWait();
-                }
+                for (int polls = 0; task.seen < 2 * n; polls++) {
+assertThat(System.nanoTime()).as("lost signal %d", n).isLessThan(deadline);
+if (polls < 100) {
+Thread.onSpinWait();
+} else {
+Polling.pause(); // the executor's thread may be waiting for this processor
+}
+}
             }
         }
     }

@@ -2,11 +2,14 @@ package io.sierra.cluster.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.Scaled;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Watchers of a partition or a stream. */
+@IntegrationTest
+@Scaled
 final class TailsTest {
     private static final int PARTITION = 0;
     private static final StreamId A = StreamId.of("a");
@@ -182,7 +187,7 @@ final class TailsTest {
     }
 
     static LongStream seeds() {
-        return TestSeeds.of(8);
+        return Seeds.from(1, 8);
     }
 
     /**

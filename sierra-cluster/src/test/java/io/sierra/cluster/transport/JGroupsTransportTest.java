@@ -9,6 +9,7 @@ import io.sierra.cluster.transport.RecordingListener.Arrival;
 import io.sierra.cluster.transport.RecordingListener.Gone;
 import io.sierra.cluster.transport.RecordingListener.Hello;
 import io.sierra.storage.TestPorts;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@IntegrationTest
 class JGroupsTransportTest {
     private static final int NODES = 4;
 

@@ -2,6 +2,7 @@ package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.cluster.ConsistentSnapshot;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
@@ -9,6 +10,7 @@ import io.sierra.cluster.TestCluster;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.MetaFile;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consistent snapshots of a cluster while clients append without a pause. */
+@IntegrationTest
 final class CutTest {
     private static final int NODES = 4;
     private static final int COPIES = 3;
@@ -52,6 +55,7 @@ final class CutTest {
     }
 
     @Test
+    @SystemTest
     void cut_hasNoEventWithoutThoseBeforeIt_inAnyPartition() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES, COPIES)) {
             cluster.startAll();

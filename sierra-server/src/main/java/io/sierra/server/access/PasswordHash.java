@@ -64,6 +64,9 @@ sealed interface PasswordHash {
         /** The number that OWASP recommends; takes about a fifth of a second. */
         private static final int ITERATIONS = 210_000;
 
+        /** System property with which the test suite lowers the cost of new hashes. */
+        private static final String ITERATIONS_IN_TESTS = "sierra.passwordIterations";
+
         /** Limit against rules that would block all logins by a slow hash. */
         private static final int MAX_ITERATIONS = 10_000_000;
 
@@ -75,9 +78,11 @@ sealed interface PasswordHash {
             byte[] salt = new byte[SALT_BYTES];
             RANDOM.nextBytes(salt);
             HexFormat hex = HexFormat.of();
-            byte[] key = key(password, salt, ITERATIONS);
+            int iterations =
+                    Math.clamp(Integer.getInteger(ITERATIONS_IN_TESTS, ITERATIONS), 1, ITERATIONS);
+            byte[] key = key(password, salt, iterations);
             return new Slow(
-                    PREFIX + ITERATIONS + ":" + hex.formatHex(salt) + ":" + hex.formatHex(key));
+                    PREFIX + iterations + ":" + hex.formatHex(salt) + ":" + hex.formatHex(key));
         }
 
         static @Nullable Slow parse(String text) {

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.Logins.Outcome;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Clients behind one address, some with an old password. */
+@Scaled
+@IntegrationTest
 final class LoginsTest {
     private final Accounts accounts = new Accounts(User.blank(User.DEFAULT));
     private final Logins logins = new Logins(accounts);

@@ -3,17 +3,31 @@ package io.sierra.server.access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.IntegrationTest;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@IntegrationTest
 final class PasswordHashTest {
     private static final byte[] BINARY = {0, (byte) 0xff, 'x', (byte) 0xc3};
 
+    /** Hashes without the system property that makes hashes cheap in other tests. */
+    private static PasswordHash hashAtDefaultCost(byte[] password) {
+        String lowered = System.clearProperty("sierra.passwordIterations");
+        try {
+            return PasswordHash.of(password);
+        } finally {
+            if (lowered != null) {
+                System.setProperty("sierra.passwordIterations", lowered);
+            }
+        }
+    }
+
     @Test
     void of_password_isOfItAndOfNoOther() {
-        PasswordHash hash = PasswordHash.of(BINARY);
+        PasswordHash hash = hashAtDefaultCost(BINARY);
         PasswordHash again = Objects.requireNonNull(PasswordHash.parse(hash.text()));
 
         assertThat(hash.text()).matches("pbkdf2:210000:[0-9a-f]{32}:[0-9a-f]{64}");

@@ -9,6 +9,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The admin port with clients that speak HTTP, well or badly. */
+@IntegrationTest
 final class AdminListenerTest {
     private static final InetSocketAddress ANY_PORT =
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);

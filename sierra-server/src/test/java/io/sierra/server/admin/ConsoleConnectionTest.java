@@ -6,6 +6,7 @@ import io.sierra.cluster.Node;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The console's files and its connection, with a client that sends what it likes. */
+@IntegrationTest
 final class ConsoleConnectionTest {
     private static final String UPGRADE =
             String.join(

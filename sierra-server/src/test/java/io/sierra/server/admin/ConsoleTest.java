@@ -12,6 +12,7 @@ import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.Programs;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.SomeCluster;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.OperatingSystemMXBean;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console as people use it, in a browser. */
+@SystemTest
 final class ConsoleTest {
     private static final int EVENTS = 30_000;
 

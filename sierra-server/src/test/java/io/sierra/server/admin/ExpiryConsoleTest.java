@@ -9,6 +9,7 @@ import io.sierra.server.testing.Browser;
 import io.sierra.server.testing.Programs;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Trimming and rules in the console. */
+@SystemTest
 final class ExpiryConsoleTest {
     private static final String STREAM = "<b>größe";
 

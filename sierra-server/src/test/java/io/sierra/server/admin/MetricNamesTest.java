@@ -22,6 +22,7 @@ import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Dashboard, alerts and manual name only metrics that a server has. */
+@IntegrationTest
 final class MetricNamesTest {
     private static final List<String> READERS =
             List.of(

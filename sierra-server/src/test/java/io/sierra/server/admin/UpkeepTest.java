@@ -13,6 +13,8 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.backup.LastBackup;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups, erasures and groups in the metrics and on the first page of the console. */
+@IntegrationTest
 final class UpkeepTest {
     private static final String GROUP = "<b>größe";
 
@@ -111,6 +114,7 @@ final class UpkeepTest {
     }
 
     @Test
+    @SystemTest
     void firstPage_tellsWhatIsNeglected() throws Exception {
         Programs.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
@@ -136,6 +140,7 @@ final class UpkeepTest {
     }
 
     @Test
+    @SystemTest
     void streamThatIsSetAside_isCounted_andGivenOutAgainFromTheConsole() throws Exception {
         String metric = "\nsierradb_group_set_aside_streams{group=\"" + GROUP + "\"} ";
         client.callWithText("EAPPEND", "<i>客户", "E");
@@ -162,6 +167,7 @@ final class UpkeepTest {
     }
 
     @Test
+    @SystemTest
     void archiveThatIsAway_isInMetricsAndInfo_andOnTheFirstPage(@TempDir Path mountPoint)
             throws Exception {
         assertThat(metrics()).contains("\nsierradb_archive_failing 0.0\n");
@@ -182,6 +188,7 @@ final class UpkeepTest {
 
     /** The cluster exists only in the reply to EERASED. */
     @Test
+    @SystemTest
     void firstPage_namesTheNodesThatErasuresWaitFor() throws Exception {
         Programs.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {

@@ -9,6 +9,8 @@ import io.sierra.server.testing.Programs;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Groups of workers on streams in ESUBS, in the metrics and on the console. */
+@IntegrationTest
 final class WorkersOverviewTest {
     private static final String STREAM = "<i>客户";
     private static final String GROUP = "<b>größe";
@@ -108,6 +111,7 @@ final class WorkersOverviewTest {
     }
 
     @Test
+    @SystemTest
     void console_showsNamesAsText_andGivesEntriesOutAgain() throws Exception {
         Programs.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {

@@ -4,6 +4,7 @@ import static io.sierra.server.testing.Programs.assumeInstalled;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code bin/sierradb} in a copy of the project with a Java and a Maven that only report. */
+@IntegrationTest
 final class LauncherScriptTest {
     private static final Path BIN = Path.of("../bin").toAbsolutePath().normalize();
 

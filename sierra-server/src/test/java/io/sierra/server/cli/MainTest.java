@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The program as a process in other locales, started without the script. */
 @EnabledOnOs(OS.LINUX)
+@IntegrationTest
 final class MainTest {
     @TempDir Path store;
 

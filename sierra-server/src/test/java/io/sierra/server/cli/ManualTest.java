@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.sierra.server.config.Host;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Links of the README and of the pages under docs/, and references to them from the code. */
+@IntegrationTest
 class ManualTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final List<String> SOURCES =
@@ -33,6 +35,7 @@ class ManualTest {
                     "sierra-server/src",
                     "sierra-spring-boot-starter/src",
                     "sierra-storage/src",
+                    "sierra-system-tests/src",
                     "sierra-testcontainers/src");
     private static final Pattern LINK = Pattern.compile("\\[([^\\]]*)]\\(([^)#]*)#?([^)]*)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");

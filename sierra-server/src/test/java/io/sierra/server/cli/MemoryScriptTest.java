@@ -3,6 +3,7 @@ package io.sierra.server.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code bin/memory.sh} on systems that are a few files. */
+@IntegrationTest
 final class MemoryScriptTest {
     private static final String NO_LIMIT_OF_VERSION_1 = "9223372036854771712";
 

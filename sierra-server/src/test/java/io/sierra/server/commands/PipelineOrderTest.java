@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads in a pipeline to a node of a cluster, which must not see the commands behind them. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class PipelineOrderTest {
     private static final int ROUNDS = 25;
 

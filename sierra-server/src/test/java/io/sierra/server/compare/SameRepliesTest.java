@@ -9,6 +9,9 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -30,6 +33,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * on two of the three nodes only.
  */
 @Timeout(value = 600, threadMode = ThreadMode.SEPARATE_THREAD)
+@Scaled
+@IntegrationTest
 class SameRepliesTest {
     private static final int NODES = 3;
     private static final Partitioning PARTITIONING = new Partitioning(8, 2);
@@ -49,8 +54,7 @@ class SameRepliesTest {
     private @TempDir Path directory;
 
     static LongStream seeds() {
-        Long given = Long.getLong("sierra.seed");
-        return given == null ? LongStream.range(0, 2) : LongStream.of(given);
+        return Seeds.from(0, 1, 2);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.channel.epoll.Epoll;
+import io.sierra.testing.ChildJvm;
+import io.sierra.testing.IntegrationTest;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Epoll where nothing can be unpacked, as with a {@code /tmp} that is mounted noexec. */
 @EnabledOnOs(OS.LINUX)
+@IntegrationTest
 final class IoModelTest {
     private static final String LIBRARY = "libnetty_transport_native_epoll_x86_64.so";
 
@@ -45,7 +48,8 @@ final class IoModelTest {
     private String told() throws Exception {
         Process process =
                 new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                ChildJvm.JAVA,
+                                ChildJvm.QUICK_START,
                                 "@" + Path.of("..", "bin", "jvm.options"),
                                 "-Dio.netty.native.workdir=/proc/self",
                                 "-Djava.library.path=" + libraries,

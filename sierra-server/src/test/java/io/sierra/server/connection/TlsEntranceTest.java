@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
+import io.sierra.testing.IntegrationTest;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@IntegrationTest
 final class TlsEntranceTest {
     private static final InetSocketAddress ADDRESS = at("127.0.0.1", 0);
     private static final InetSocketAddress NEAR = at("127.0.0.1", 50_000);

@@ -6,6 +6,7 @@ import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ class ChangedRightsTest extends ServedTest<TestServer> {
             server.node.appendGate.close();
             alice.send("EXEC");
             while (server.node.appendGate.waiting() == 0) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             assertThat(client.call("ACL", "SETUSER", "alice", "resetkeys", "~order-*"))
                     .isEqualTo("+OK\r\n");

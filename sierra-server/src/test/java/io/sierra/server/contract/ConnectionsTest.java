@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.server.connection.DefaultProtocol;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +32,7 @@ class ConnectionsTest {
                 }
             }
             while (!first.call("INFO", "clients").contains("connected_clients:1\r\n")) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             try (RespClient fourth = server.connect()) {
                 assertThat(fourth.call("PING")).isEqualTo("+PONG\r\n");
@@ -64,11 +65,11 @@ class ConnectionsTest {
             server.node.appendGate.close();
             client.sendRaw(RespClient.request("EAPPEND", "s", "E") + RespClient.request("PING"));
             while (server.node.appendGate.waiting() == 0) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             Thread closing = Thread.ofPlatform().start(server::shutDown);
             while (canConnect(server)) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             server.node.appendGate.open();
 
@@ -87,7 +88,7 @@ class ConnectionsTest {
                     RespClient.request("EAPPEND", "s", "E")
                             + RespClient.request("SUBSCRIBE", "sierra:all"));
             while (server.node.appendGate.waiting() == 0) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             Thread closing = Thread.ofPlatform().start(server::shutDown);
             assertThat(idle.readToEnd()).as("connections are being ended, in order").isEmpty();
@@ -110,7 +111,7 @@ class ConnectionsTest {
             client.sendRaw(
                     RespClient.request("EERASE", "s", "-", "+") + RespClient.request("PING"));
             while (server.node.appendGate.waiting() == 0) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             Thread closing = Thread.ofPlatform().start(server::shutDown);
             assertThat(idle.readToEnd()).as("connections are being ended, in order").isEmpty();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 
 /** The filter CONTAINS of scans and polls. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class ContainsTest {
     private static final String PARTITION = "21";
 

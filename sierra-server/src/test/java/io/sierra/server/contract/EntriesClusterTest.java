@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** XADD and XREAD through every node, so also through those that do not lead. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class EntriesClusterTest {
     private static final int NODES = 3;
 

@@ -8,6 +8,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ParameterizedClass(name = "{0}")
 @EnumSource(GapsTest.Stage.class)
 @SuppressWarnings("NullAway.Init") // set before each stage
+@IntegrationTest
 class GapsTest {
     /** More than a page of a filtered scan looks at. */
     private static final int LONG = 12_000;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Groups lose no event, whoever comes, goes or changes them at the wrong moment. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class GroupChangesTest {
     private static final int STREAMS = 40;
     private static final int ROUNDS = 20;

@@ -3,10 +3,12 @@ package io.sierra.server.contract;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A group goes on while one of its partitions cannot be read. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class GroupDamageTest {
     private static final String ROTTEN = "this will rot";
     private static final int STREAMS = 100;
@@ -116,6 +119,7 @@ class GroupDamageTest {
     }
 
     @Test
+    @SystemTest
     void partition_goesToAMemberAtANodeThatCanReadIt() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
             cluster.startAll();

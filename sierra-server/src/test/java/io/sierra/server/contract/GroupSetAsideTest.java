@@ -12,6 +12,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /** Groups with an event that ends every member which gets it. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class GroupSetAsideTest {
     /** One partition for all streams. */
     private static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";

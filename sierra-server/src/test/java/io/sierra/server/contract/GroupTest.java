@@ -6,6 +6,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code EPSUB * … WITH GROUP}: members share the partitions and go on where others were. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class GroupTest extends ServedTest<RealServer> {
     private static final int PARTITIONS = 32;
 

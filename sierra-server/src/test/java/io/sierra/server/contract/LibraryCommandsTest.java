@@ -6,12 +6,14 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.Served;
 import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The commands that libraries send besides ours, in RESP2. */
+@IntegrationTest
 class LibraryCommandsTest extends ServedTest<Served> {
     @Override
     protected Served newServer() throws IOException {

@@ -8,6 +8,8 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 
 /** Events that are sent in pieces, and frames before, between and after them. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class LongEventsTest {
     private static final int MEBIBYTE = 1 << 20;
 
@@ -145,7 +148,7 @@ class LongEventsTest {
             greedy.reset();
         }
         while (!client.call("INFO", "clients").contains("connected_clients:1\r\n")) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         assertThat(PooledByteBufAllocator.DEFAULT.pinnedDirectMemory()).isLessThan(MEBIBYTE);
     }

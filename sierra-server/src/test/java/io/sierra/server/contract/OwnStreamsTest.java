@@ -14,6 +14,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
 import io.sierra.storage.StoreOptions;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Appends to the streams that the server keeps for itself, today and by earlier releases. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class OwnStreamsTest {
     /** One partition, so that every key is in the way of the server's. */
     private static final StoreOptions STORE =

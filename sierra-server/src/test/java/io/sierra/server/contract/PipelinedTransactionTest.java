@@ -10,6 +10,7 @@ import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
         server.node.appendGate.close();
         client.sendRaw(requests.toString());
         while (appendsInMailboxes() < count - 1) { // the bucket holds the first
-            Thread.onSpinWait();
+            Polling.pause();
         }
         server.node.appendGate.open();
 
@@ -134,7 +135,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
         client.sendRaw(transaction(append("s"), RespClient.request("PING"), read("s"), read("s")));
         skipQueued(4);
         while (server.node.readGate.waiting() == 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         try (RespClient writer = server.connect()) {
             writer.call("EAPPEND", "pushed", "E");
@@ -203,11 +204,11 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
         client.sendRaw(transaction(read("s"), append("s"), read("s")));
         skipQueued(3);
         while (server.node.appendGate.waiting() == 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         Thread stopping = Thread.ofPlatform().start(server::shutDown);
         while (!isRefused()) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         server.node.appendGate.open();
 

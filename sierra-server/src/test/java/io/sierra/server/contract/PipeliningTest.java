@@ -2,10 +2,13 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -16,6 +19,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 
 /** Many commands of one connection under way, and their order. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class PipeliningTest extends ServedTest<TestServer> {
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
 
@@ -140,7 +144,7 @@ class PipeliningTest extends ServedTest<TestServer> {
                         + RespClient.request("EPSCAN", "" + partitionId, "-", "+")
                         + RespClient.request("ESVER", "other"));
         while (server.node.readGate.waiting() == 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         server.node.failPartition(partitionId);
         server.node.readGate.open();
@@ -208,6 +212,7 @@ class PipeliningTest extends ServedTest<TestServer> {
     }
 
     @RepeatedTest(20)
+    @SystemTest
     void aClientThatEndsItsOutputGetsAllItsReplies() throws IOException {
         StringBuilder requests = new StringBuilder();
         for (int i = 0; i < 5000; i++) {

@@ -7,6 +7,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.Served;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Events as messages of pub/sub. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class PubSubMessagesTest {
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
     private static final String UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * reads in between. Afterwards every stream holds each acknowledged event once, without a gap.
  */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class SoakTest {
     private static final int CONNECTIONS = 200;
     private static final int STREAMS = 40;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** ECHECK: a transaction that rests on streams which it only reads. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class StreamCheckTest extends ServedTest<RealServer> {
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
 

@@ -6,6 +6,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** ESUB, EPSUB, EACK and EUNSUB over a real node, in bytes. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class SubscriptionsTest {
     private static final String OK = "+OK\r\n";
     private static final String PONG = "+PONG\r\n";
@@ -292,7 +295,7 @@ class SubscriptionsTest {
         String id = subscribe(client, 1, "ESUB", "s");
         client.close();
         while (!other.call("EACK", id, "0").equals(NOT_FOUND)) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         assertThat(server.node().subscriptions().count()).isZero();
     }

@@ -15,6 +15,7 @@ import io.sierra.storage.Features;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** ETRIM, XTRIM and ESLIFE. */
+@IntegrationTest
 class TrimTest extends ServedTest<RealServer> {
     private static final String ID = "0190a000-0000-7000-8000-000000000001";
     private static final String KEY = StreamId.of("客户-1").defaultPartitionKey().toString();

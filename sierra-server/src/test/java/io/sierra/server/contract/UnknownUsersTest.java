@@ -7,6 +7,7 @@ import io.sierra.server.SierraServer;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A cluster node that has not heard from the others yet, and so knows no users. */
+@IntegrationTest
 class UnknownUsersTest {
     private final FakeNode node = new FakeNode();
     private final AtomicBoolean othersAnswer = new AtomicBoolean();

@@ -7,6 +7,8 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,6 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Logins and rights, in the words of Redis. */
+@Scaled
+@IntegrationTest
 class UsersTest extends ServedTest<RealServer> {
     private static final String NO_LOGIN = "-NOAUTH Authentication required.\r\n";
     private static final String WRONG =

@@ -9,6 +9,7 @@ import io.sierra.server.streams.StreamGroup;
 import io.sierra.server.streams.Unacknowledged;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Groups of workers on one node. The replies are those of Redis 8.8. */
+@IntegrationTest
 final class WorkersTest {
     private static final String NEVER_DUE = "99999999";
 

@@ -13,6 +13,7 @@ import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.read.EventView;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Backups are made while clients append and segments roll over, and one of them is killed. */
+@SystemTest
 class BackupTest {
     private static final int CLIENTS = 2;
     private static final int PIPELINE = 5;

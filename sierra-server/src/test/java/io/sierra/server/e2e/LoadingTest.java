@@ -12,6 +12,7 @@ import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.StoreOptions;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -223,7 +224,7 @@ final class LoadingTest {
     void stop_whileItIsLoading_losesNothing() throws Exception {
         start();
         while (gate.waiting() == 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         try (RespClient client = connect()) {
             assertServed(client, SERVED, events);

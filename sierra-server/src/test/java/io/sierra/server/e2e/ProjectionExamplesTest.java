@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.ChildJvm;
+import io.sierra.testing.SystemTest;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * with all examples.
  */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
+@SystemTest
 class ProjectionExamplesTest {
     private static final Path EXAMPLES = Path.of("..", "docs", "examples");
     private static final int KILLS = 3;
@@ -53,7 +56,8 @@ class ProjectionExamplesTest {
     @Test
     void java() throws Exception {
         run(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                ChildJvm.JAVA,
+                ChildJvm.QUICK_START,
                 "-cp",
                 classPath(),
                 EXAMPLES.resolve("CountEvents.java").toString());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The example commands of the documentation through the real {@code redis-cli}. */
+@IntegrationTest
 class RedisCliTest {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
 

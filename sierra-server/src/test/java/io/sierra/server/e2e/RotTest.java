@@ -10,6 +10,7 @@ import io.sierra.cluster.ScrubOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.StoreOptions;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -61,7 +62,7 @@ final class RotTest {
         node.startScrub(
                 new ScrubOptions(Duration.ZERO, 1L << 30, Duration.ofHours(1), Duration.ZERO));
         while (node.scrubStatus().passes() == 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
 
         assertThat(client.info("persistence"))
@@ -89,7 +90,7 @@ final class RotTest {
                 .hasMessageStartingWith("READERR")
                 .hasMessageContaining("data.evts at offset 176");
         while (node.failureOf(partition) == null) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
 
         assertThatThrownBy(() -> scan(client, partition)).hasMessageStartingWith("CLUSTERDOWN");
@@ -102,7 +103,7 @@ final class RotTest {
             append(client, "healthy");
         }
         while (node.status().indexes().pendingSeals() > 0) {
-            Thread.onSpinWait();
+            Polling.pause();
         }
         assertThat(client.info("persistence"))
                 .contains("index_pending_seals:0", "index_files:2", "index_rebuilds:0");

@@ -1,6 +1,7 @@
 package io.sierra.server.e2e;
 
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.ChildJvm;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -71,8 +72,9 @@ final class ServerProcess implements AutoCloseable {
     private static ServerProcess launch(
             List<String> jvmOptions, String segmentSize, String... arguments) throws IOException {
         List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add(ChildJvm.JAVA);
         command.add("@" + Path.of("..", "bin", "jvm.options"));
+        command.add(ChildJvm.QUICK_START);
         command.addAll(jvmOptions);
         command.addAll(List.of("-ea", "-cp", classPath(), "io.sierra.server.cli.Main"));
         command.addAll(List.of(arguments));

@@ -3,6 +3,7 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * it is tested as a process. It must stay alive and serve others meanwhile.
  */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@SystemTest
 class SmallHeapTest {
     private static final String HEAP = "128m";
     private static final int MEBIBYTE = 1 << 20;

@@ -3,6 +3,8 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.ChildJvm;
+import io.sierra.testing.SystemTest;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The example for Spring Data Redis, as it stands in {@code docs/examples}. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
+@SystemTest
 class SpringExampleTest {
     private static final Path EXAMPLE = Path.of("..", "docs", "examples", "SpringEvents.java");
     private static final Path DOCUMENT = Path.of("..", "docs", "protocol.md");
@@ -30,8 +33,8 @@ class SpringExampleTest {
         try (RealServer server = new RealServer()) {
             Process process =
                     new ProcessBuilder(
-                                    Path.of(System.getProperty("java.home"), "bin", "java")
-                                            .toString(),
+                                    ChildJvm.JAVA,
+                                    ChildJvm.QUICK_START,
                                     "-cp",
                                     classPath(),
                                     EXAMPLE.toString(),

@@ -8,6 +8,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -21,6 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /** Subscriptions that must end, and say so. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class SubscriptionFailureTest {
     private static final int EVENTS = 400;
     private static final int PARTITIONS = 32;
@@ -155,7 +158,7 @@ class SubscriptionFailureTest {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
             while (server.node().subscriptions().count() > 0) {
                 assertThat(System.nanoTime()).isLessThan(deadline);
-                Thread.onSpinWait();
+                Polling.pause();
             }
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Changes of a group's state, whoever makes them. */
+@IntegrationTest
 final class GroupStateTest {
     private static final Filter FILTER = new Filter(List.of("größe"), "客户-");
 

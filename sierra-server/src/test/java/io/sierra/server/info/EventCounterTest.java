@@ -7,6 +7,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a node learns after its start is not counted as new events. */
+@IntegrationTest
 final class EventCounterTest {
     private static final int EVENTS = 100;
 

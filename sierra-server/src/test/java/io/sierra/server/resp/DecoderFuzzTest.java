@@ -2,6 +2,7 @@ package io.sierra.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;
@@ -28,8 +29,7 @@ class DecoderFuzzTest {
     };
 
     static LongStream seeds() {
-        Long chosen = Long.getLong("sierra.seed");
-        return chosen == null ? LongStream.rangeClosed(1, 8) : LongStream.of(chosen);
+        return Seeds.from(1, 8);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Rules by days on a lone node, with a clock that the tests set. */
+@IntegrationTest
 class RetainDaysTest extends OneNodeTest {
     private void pass(int days) throws IOException {
         Calls.pass(days, clock, server.node());

@@ -13,6 +13,7 @@ import io.sierra.server.streams.GroupRequest.ReadAgain;
 import io.sierra.server.streams.GroupRequest.Take;
 import io.sierra.server.streams.Outcome.Delivery;
 import io.sierra.server.streams.RequestLog.Event;
+import io.sierra.testing.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,10 +58,7 @@ final class PendingListsSimulationTest {
     private final Set<Long> setAside = new HashSet<>();
 
     static LongStream seeds() {
-        Long seed = Long.getLong("sierra.seed");
-        return seed == null
-                ? LongStream.range(0, Long.getLong("sierra.seeds", 30))
-                : LongStream.of(seed);
+        return Seeds.from(0, 30);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,8 @@ public final class Browser implements AutoCloseable {
     private final WebSocket socket;
     private final BlockingQueue<JsonNode> answers = new LinkedBlockingQueue<>();
     private final String session;
+    private final Semaphore loads = new Semaphore(0);
+    private volatile boolean hasNetworkChanged;
     private int lastId;
 
     /** Starts it with an empty profile. */
@@ -70,6 +73,8 @@ public final class Browser implements AutoCloseable {
                                         .put("flatten", true))
                         .path("sessionId")
                         .asText();
+        call(session, "Page.enable", parameters());
+        call(session, "Network.enable", parameters());
     }
 
     private static String address(BufferedReader output) throws IOException {
@@ -91,10 +96,29 @@ public final class Browser implements AutoCloseable {
         return JSON.createObjectNode();
     }
 
-    /** Shows a page, from its beginning. */
+    /**
+     * Loads a page afresh. Chromium aborts all requests when any network interface of the machine
+     * changes, for example because a container starts, so such a load is retried.
+     */
     public void open(String address) {
-        call(session, "Page.navigate", parameters().put("url", "about:blank"));
+        long end = System.nanoTime() + PATIENCE.toNanos();
+        do {
+            load("about:blank");
+            hasNetworkChanged = false;
+            load(address);
+        } while (hasNetworkChanged && System.nanoTime() < end);
+    }
+
+    private void load(String address) {
+        loads.drainPermits();
         call(session, "Page.navigate", parameters().put("url", address));
+        try {
+            if (!loads.tryAcquire(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+                throw new AssertionError(address + " did not load within " + PATIENCE);
+            }
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /** Sets the size of the window and the dark mode. */
@@ -224,7 +248,7 @@ public final class Browser implements AutoCloseable {
         }
     }
 
-    /** Receiver of answers; nobody has asked for events. */
+    /** Receives answers, and the events that {@link #open} waits for. */
     private final class Listener implements WebSocket.Listener {
         private final StringBuilder text = new StringBuilder();
 
@@ -237,6 +261,12 @@ public final class Browser implements AutoCloseable {
                     JsonNode message = JSON.readTree(text.toString());
                     if (message.has("id")) {
                         answers.add(message);
+                    } else if (message.path("method").asText().equals("Page.loadEventFired")) {
+                        loads.release();
+                    } else if (message.at("/params/errorText")
+                            .asText()
+                            .equals("net::ERR_NETWORK_CHANGED")) {
+                        hasNetworkChanged = true;
                     }
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);

@@ -2,6 +2,7 @@ package io.sierra.server.testing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.testing.ChildJvm;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -60,6 +61,7 @@ public record TestIdentity(Path store, Path certificate, Path key, Path trusted)
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "keytool")
                                         .toString(),
+                                "-J" + ChildJvm.QUICK_START,
                                 "-genkeypair",
                                 "-keyalg",
                                 "EC",

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.netty.handler.ssl.SslContext;
 import io.sierra.server.testing.TestIdentity;
+import io.sierra.testing.IntegrationTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Files that are understood, errors about others, and changes of files. */
+@IntegrationTest
 final class TlsContextTest {
     @TempDir static Path directory;
     private static TestIdentity server;

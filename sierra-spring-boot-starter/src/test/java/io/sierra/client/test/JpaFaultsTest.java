@@ -5,6 +5,7 @@ import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.Recorded;
 import io.sierra.client.Subscription;
 import io.sierra.spring.SpringTransactions;
+import io.sierra.testing.SystemTest;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -28,6 +29,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 /** The faults with Spring's transactions, and a handler that writes by JPA. */
 @ParameterizedClass(name = "{0}")
 @ValueSource(strings = {"PostgreSQL", "MariaDB"})
+@SystemTest
 class JpaFaultsTest extends DatabaseFaults {
     private static final ThreadLocal<EntityManager> ENTITIES = new ThreadLocal<>();
 

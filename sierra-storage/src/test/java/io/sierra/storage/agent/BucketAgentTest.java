@@ -11,6 +11,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.TestOptions;
 import io.sierra.storage.io.Faults;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
@@ -57,10 +58,7 @@ final class BucketAgentTest {
 
     @BeforeEach
     void open() throws IOException {
-        StoreOptions options =
-                StoreOptions.defaults()
-                        .withPartitioning(1, 1)
-                        .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+        StoreOptions options = TestOptions.smallSegments(1, 1);
         FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
         faults = device.faults();
         store = EventStore.open(device, options);

@@ -11,6 +11,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.TestOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
@@ -45,10 +46,7 @@ final class FullDiskTest {
 
     @Test
     void batchWithoutRoom_isAnsweredAtOnceAndStoredOnceThereIsSome() throws IOException {
-        StoreOptions options =
-                StoreOptions.defaults()
-                        .withPartitioning(1, 1)
-                        .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+        StoreOptions options = TestOptions.smallSegments(1, 1);
         try (EventStore store = EventStore.open(disk(), options)) {
             BucketAgent agent =
                     new BucketAgent(

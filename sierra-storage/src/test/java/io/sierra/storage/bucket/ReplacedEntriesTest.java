@@ -6,7 +6,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.StoreOptions;
+import io.sierra.storage.TestOptions;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.segment.FrameSearch;
@@ -30,12 +30,7 @@ final class ReplacedEntriesTest {
                         NewEvent.NOW,
                         text,
                         text);
-        try (EventStore store =
-                EventStore.open(
-                        disk,
-                        StoreOptions.defaults()
-                                .withPartitioning(1, 1)
-                                .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES))) {
+        try (EventStore store = EventStore.open(disk, TestOptions.smallSegments(1, 1))) {
             for (int i = 0; i < 100; i++) {
                 store.append(event);
             }

@@ -8,6 +8,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.io.Pause;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -35,7 +36,7 @@ final class SpareSegmentPreparationTest {
             spare.retry();
             sync.release();
             while (!spare.isReady()) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
             assertThat(spare.giveTo(TARGET)).isEqualTo(SIZE_BYTES);
             assertThat(device.exists(TARGET)).isTrue();

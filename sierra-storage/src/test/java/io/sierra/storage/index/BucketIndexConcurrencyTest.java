@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ class BucketIndexConcurrencyTest {
     @TempDir private Path directory;
 
     static LongStream seeds() {
-        return TestSeeds.of(2);
+        return Seeds.from(1, 2);
     }
 
     /** Each segment has the next event of every stream, in the order of the streams. */

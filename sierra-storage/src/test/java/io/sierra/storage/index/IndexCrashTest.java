@@ -2,6 +2,7 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
@@ -57,6 +58,7 @@ class IndexCrashTest {
 
     @ParameterizedTest(name = "{0} of the unsynced survives")
     @MethodSource("survivals")
+    @SystemTest
     void answersSurviveACrashWhileWhatIsLostIsRebuilt(
             String name, UnaryOperator<MemoryDevice> crash) throws IOException {
         boolean finished = false;

@@ -3,6 +3,7 @@ package io.sierra.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.index.EventSink.Event;
+import io.sierra.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -23,7 +24,7 @@ class OpenIndexConcurrencyTest {
     private static final int VERSION_BITS = 12;
 
     static LongStream seeds() {
-        return TestSeeds.of(4);
+        return Seeds.from(1, 4);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

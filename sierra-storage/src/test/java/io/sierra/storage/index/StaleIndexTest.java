@@ -2,6 +2,7 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -143,6 +144,7 @@ class StaleIndexTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(ints = {1, 2})
+    @SystemTest
     void crashAtAnyPoint_losesNothing(int seed) throws IOException {
         boolean isFinished = false;
         for (int operations = 0; !isFinished; operations++) {

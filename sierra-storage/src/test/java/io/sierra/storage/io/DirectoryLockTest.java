@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.sierra.testing.ChildJvm;
+import io.sierra.testing.IntegrationTest;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@IntegrationTest
 class DirectoryLockTest {
     private static final String OWN_PID = Long.toString(ProcessHandle.current().pid());
 
@@ -200,7 +203,8 @@ class DirectoryLockTest {
 
     private static Process start(Path directory, String mode) throws IOException {
         return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        ChildJvm.JAVA,
+                        ChildJvm.QUICK_START,
                         "-cp",
                         System.getProperty("java.class.path"),
                         LockHolder.class.getName(),

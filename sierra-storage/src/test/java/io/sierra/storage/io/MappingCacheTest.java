@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.MappingCache.Counters;
 import io.sierra.storage.io.MappingCache.Lease;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@IntegrationTest
 class MappingCacheTest {
     private final FaultyDevice device = new FaultyDevice(new MemoryDevice());
     private final MappingCache cache = new MappingCache(device, 2);

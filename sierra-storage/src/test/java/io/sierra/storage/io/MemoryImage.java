@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 final class MemoryImage {
     static final int SECTOR_BYTES = 512;
     private static final long SMALLEST_BLOCK = 4 * 1024;
+    private static final MemorySegment ZEROS = MemorySegment.ofArray(new byte[64 * 1024]);
 
     /** Keeps the memory under a map as long as the map's arena holds on to this clean-up. */
     private record KeptReachable(MemorySegment block) implements Consumer<MemorySegment> {
@@ -51,6 +52,13 @@ final class MemoryImage {
     private MemoryRoom room;
     private long size;
     private long syncedSize;
+
+    /**
+     * A sector boundary from which the file has never held anything but zeros. Preallocated space
+     * after it needs no history and no copying.
+     */
+    private long zerosFrom;
+
     private int failedSyncs;
 
     /** Smallest size since the last sync, if it was ever made smaller. */
@@ -71,7 +79,7 @@ final class MemoryImage {
             cutAt = Math.min(cutAt, sizeBytes);
             giveUp(MemoryRoom.unitsOf(sizeBytes));
             for (MemorySegment block : blocks) {
-                long end = Math.min(size, block.byteSize());
+                long end = Math.min(Math.min(size, zerosFrom), block.byteSize());
                 if (sizeBytes < end) block.asSlice(sizeBytes, end - sizeBytes).fill((byte) 0);
             }
         }
@@ -94,13 +102,34 @@ final class MemoryImage {
     private void writeAll(ByteBuffer source, long fileOffset) {
         long end = fileOffset + source.remaining();
         reserve(end);
-        rememberSectors(fileOffset, end);
+        size = Math.max(size, end);
         MemorySegment bytes = MemorySegment.ofBuffer(source);
+        if (fileOffset >= zerosFrom && isZeros(bytes)) return;
+        markUsed(end);
+        rememberSectors(fileOffset, end);
         for (MemorySegment block : blocks) {
             long length = Math.min(bytes.byteSize(), block.byteSize() - fileOffset);
             if (length > 0) MemorySegment.copy(bytes, 0, block, fileOffset, length);
         }
-        size = Math.max(size, end);
+    }
+
+    private static boolean isZeros(MemorySegment bytes) {
+        for (long at = 0; at < bytes.byteSize(); at += ZEROS.byteSize()) {
+            long length = Math.min(ZEROS.byteSize(), bytes.byteSize() - at);
+            if (MemorySegment.mismatch(bytes, at, at + length, ZEROS, 0, length) >= 0) return false;
+        }
+        return true;
+    }
+
+    private void markUsed(long end) {
+        zerosFrom = Math.max(zerosFrom, Math.ceilDiv(end, SECTOR_BYTES) * SECTOR_BYTES);
+    }
+
+    /** Copies the content to a new image of at least this size. */
+    private void copyContentTo(MemoryImage image) {
+        long used = Math.min(size, zerosFrom);
+        image.markUsed(used);
+        if (used > 0) image.current().copyFrom(current().asSlice(0, used));
     }
 
     /** Takes room for holes; returns the end of what there is room for. */
@@ -172,7 +201,7 @@ final class MemoryImage {
     synchronized MemoryImage copy(MemoryRoom newRoom) {
         MemoryImage image = new MemoryImage(MemoryRoom.unlimited());
         image.setSize(size);
-        if (size > 0) image.current().copyFrom(current().asSlice(0, size));
+        copyContentTo(image);
         image.sync();
         image.occupied.or(occupied);
         return image.on(newRoom);
@@ -207,7 +236,7 @@ final class MemoryImage {
         boolean cutIsLost = cutAt < syncedSize && !survival.survives();
         MemoryImage image = new MemoryImage(MemoryRoom.unlimited());
         image.setSize(Math.max(size, syncedSize));
-        if (size > 0) image.current().copyFrom(current().asSlice(0, size));
+        copyContentTo(image);
         unsyncedSectors.forEach((sector, history) -> {
             byte[] content = history.afterCrash(survival, cutIsLost);
             if (content != null) image.restore(sector, content);
@@ -222,6 +251,7 @@ final class MemoryImage {
 
     /** Flips bits on the disk itself: reads see it at once, and a crash does not undo it. */
     synchronized void flip(long fileOffset, int mask) {
+        markUsed(fileOffset + 1);
         for (MemorySegment block : blocks) {
             if (fileOffset < block.byteSize()) {
                 byte old = block.get(ValueLayout.JAVA_BYTE, fileOffset);
@@ -233,11 +263,13 @@ final class MemoryImage {
     private void restore(long sector, byte[] content) {
         long offset = sector * SECTOR_BYTES;
         reserve(offset + SECTOR_BYTES);
+        markUsed(offset + SECTOR_BYTES);
         current().asSlice(offset, SECTOR_BYTES).copyFrom(MemorySegment.ofArray(content));
     }
 
     private void rememberSectors(long start, long end) {
-        for (long sector = start / SECTOR_BYTES; sector * SECTOR_BYTES < end; sector++) {
+        long usedEnd = Math.min(end, zerosFrom);
+        for (long sector = start / SECTOR_BYTES; sector * SECTOR_BYTES < usedEnd; sector++) {
             long offset = sector * SECTOR_BYTES;
             unsyncedSectors
                     .computeIfAbsent(sector, _ -> new SectorHistory())
@@ -260,7 +292,7 @@ final class MemoryImage {
         long sectors = Math.ceilDiv(Math.max(bytes, 2 * reserved), SECTOR_BYTES);
         MemorySegment block =
                 Arena.ofAuto().allocate(Math.max(SMALLEST_BLOCK, sectors * SECTOR_BYTES), 8);
-        if (reserved > 0) block.copyFrom(current());
+        if (reserved > 0) block.copyFrom(current().asSlice(0, Math.min(reserved, zerosFrom)));
         blocks.add(block);
     }
 

@@ -12,6 +12,7 @@ import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
+import io.sierra.testing.IntegrationTest;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code cluster status} against three servers that have a plain port and one for TLS. */
+@IntegrationTest
 final class StatusByTlsTest {
     private static final List<FakeNode> NODES = new ArrayList<>();
     private static final List<SierraServer> SERVERS = new ArrayList<>();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.backup.LastBackup;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code backup} and {@code restore}: what they print, and their exit codes. */
+@IntegrationTest
 final class BackupCommandsTest {
     @TempDir private Path home;
     private FilledStore filled;

@@ -10,6 +10,7 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code dump} shows what is on the disk, and what does not verify. */
+@IntegrationTest
 final class DumpCommandTest extends FilledStoreTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 

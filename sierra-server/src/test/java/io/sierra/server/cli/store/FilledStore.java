@@ -7,6 +7,7 @@ import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ final class FilledStore {
                 filled.append(store);
             }
             while (!isIndexed(store)) {
-                Thread.onSpinWait();
+                Polling.pause();
             }
         }
         return filled;

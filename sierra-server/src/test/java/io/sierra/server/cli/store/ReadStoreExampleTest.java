@@ -2,6 +2,7 @@ package io.sierra.server.cli.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sierra.protocol.event.NewEvent;
@@ -11,6 +12,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.Programs;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.read.EventView;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -33,6 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code docs/examples/read_store.py}, which is written from docs/storage.md alone, reads what the
  * store has written.
  */
+@SystemTest
+
 final class ReadStoreExampleTest {
     private static final Path SCRIPT = Path.of("..", "docs", "examples", "read_store.py");
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.EventStore;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
 import org.junit.jupiter.api.Test;
 
 /** {@code reindex} repairs indexes, and nothing else. */
+@IntegrationTest
 final class ReindexCommandTest extends FilledStoreTest {
     private void assertIndexesAreWhole() throws IOException {
         CommandRun verified = runOnStore("verify");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.EventStore;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code repair} on files on a disk, with the commands that an operator gives around it. */
+@IntegrationTest
 final class RepairCommandTest {
     @TempDir private Path home;
     private SmallStore small;

@@ -12,6 +12,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -101,7 +102,7 @@ record SmallStore(Path directory) {
             while (store.eraseStatus(null).waiting() > 0) {
                 assertThat(System.nanoTime()).isLessThan(deadline);
                 store.eraseWhatIsDue();
-                Thread.onSpinWait();
+                Polling.pause();
             }
         }
     }

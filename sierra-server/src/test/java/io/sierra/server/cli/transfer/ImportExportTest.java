@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.cli.CommandRun;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Import and export against a server in memory, through the command line. */
+@IntegrationTest
 final class ImportExportTest {
     @TempDir Path directory;
     FakeServer server;

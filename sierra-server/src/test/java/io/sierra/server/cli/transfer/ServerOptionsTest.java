@@ -12,6 +12,7 @@ import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
+import io.sierra.testing.IntegrationTest;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every command that talks to a server, against one that speaks only TLS. */
+@IntegrationTest
 final class ServerOptionsTest {
     @TempDir static Path home;
     private static TestIdentity identity;

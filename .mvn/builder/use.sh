@@ -1,0 +1,38 @@
+# shellcheck shell=sh
+# Sourced by mvnw, which sets $root and $JAVA_HOME.
+
+# run_maven MAVEN_HOME PROGRAM ARGUMENTS... replaces the shell with Maven. The goal `verify` runs with
+# OverlappingBuilder, so that no module waits for the tests of another.
+run_maven() {
+  maven_home=$1
+  program=$2
+  shift 2
+  if wants_overlapping_builder "$@"; then
+    if compile_builder; then
+      set -- "-Dmaven.ext.class.path=$builder" --builder overlapping -Dtests.afterPackage "$@"
+    else
+      echo "mvnw: .mvn/builder does not compile for this Maven, so modules wait for each other's tests" >&2
+    fi
+  fi
+  exec "$program" "$@"
+}
+
+# Not with `clean`, which deletes the compiled builder, and not with goals that publish artifacts.
+wants_overlapping_builder() {
+  case " $* " in
+    *" clean "* | *" install "* | *" deploy "* | *" -b"* | *" --builder"* | *maven.ext.class.path*) return 1 ;;
+    *" verify "*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
+compile_builder() {
+  source=${root:?}/.mvn/builder/OverlappingBuilder.java
+  builder=$root/target/builder/$({ cat "$source" && echo "$maven_home"; } | cksum | cut -d ' ' -f 1)
+  [ ! -f "$builder/META-INF/sisu/javax.inject.Named" ] || return 0
+  mkdir -p "$builder/META-INF/sisu" || return 1
+  # The dependency injection of Maven 3.8 cannot read newer class files.
+  "$JAVA_HOME/bin/javac" --release 11 -proc:none -cp "$maven_home/lib/*" -d "$builder" "$source" \
+    2>"$builder/javac.log" || return 1
+  echo io.sierra.build.OverlappingBuilder >"$builder/META-INF/sisu/javax.inject.Named"
+}

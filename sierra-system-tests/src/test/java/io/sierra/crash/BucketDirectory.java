@@ -1,0 +1,125 @@
+package io.sierra.crash;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/** The files of a bucket in a store that no server has open, with ways to damage them. */
+final class BucketDirectory {
+    private static final int BLOCK_BYTES = 4_096;
+
+    /** Length of the last frame after a stop: only a header, which ends in zeros. */
+    private static final int FRAME_HEADER_BYTES = 104;
+
+    private final Path data;
+    private final Path bucket;
+    private final SplittableRandom random;
+
+    BucketDirectory(Path data, int bucketId, SplittableRandom random) {
+        this.data = data;
+        this.bucket = data.resolve("buckets/%05d".formatted(bucketId));
+        this.random = random;
+    }
+
+    Path file(String name) {
+        return data.resolve(name);
+    }
+
+    /** Data files, the open one last. */
+    List<Path> segments() throws IOException {
+        try (Stream<Path> paths = Files.list(bucket.resolve("segments"))) {
+            return paths.sorted().map(segment -> segment.resolve("data.evts")).toList();
+        }
+    }
+
+    Path openSegment() throws IOException {
+        return segments().getLast();
+    }
+
+    /** A sealed segment in the middle. */
+    Path sealedSegment() throws IOException {
+        return segments().get(segments().size() / 2);
+    }
+
+    List<Path> indexes() throws IOException {
+        return Directories.list(bucket).stream()
+                .filter(path -> path.toString().endsWith("idx"))
+                .toList();
+    }
+
+    Path anyIndex() throws IOException {
+        List<Path> indexes = indexes();
+        return indexes.get(random.nextInt(indexes.size()));
+    }
+
+    void deleteIndexes() throws IOException {
+        for (Path index : indexes()) {
+            Files.delete(index);
+        }
+    }
+
+    /** Flips a random bit in the middle of a file's content. */
+    void flipBit(Path file) throws IOException {
+        long end = contentEnd(file);
+        flipBitAt(file, end / 4 + random.nextLong(Math.max(1, end / 2)));
+    }
+
+    void flipBitAt(Path file, long offset) throws IOException {
+        try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
+            access.seek(offset);
+            int value = access.read();
+            access.seek(offset);
+            access.write(value ^ 1 << random.nextInt(8));
+        }
+    }
+
+    void overwriteSome(Path file) throws IOException {
+        try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
+            access.seek(contentEnd(file) / 2);
+            access.write(new byte[Math.min(BLOCK_BYTES, (int) (contentEnd(file) / 4))]);
+        }
+    }
+
+    /** Truncates a file in the middle of its content. */
+    void truncate(Path file) throws IOException {
+        truncateTo(file, contentEnd(file) / 2);
+    }
+
+    void truncateTo(Path file, long lengthBytes) throws IOException {
+        try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
+            access.setLength(lengthBytes);
+        }
+    }
+
+    void writeBehindEnd(Path file) throws IOException {
+        try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
+            access.seek(framesEnd(file) + 16);
+            access.write(rubbish(300));
+        }
+    }
+
+    byte[] rubbish(int lengthBytes) {
+        byte[] bytes = new byte[lengthBytes];
+        random.nextBytes(bytes);
+        return bytes;
+    }
+
+    /** An offset shortly after the last frame. */
+    static long framesEnd(Path file) throws IOException {
+        return (contentEnd(file) + FRAME_HEADER_BYTES + Long.BYTES - 1) & -Long.BYTES;
+    }
+
+    /** Exclusive end of a file's content, without the zeros after it. */
+    private static long contentEnd(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        int end = bytes.length;
+        while (end > 0 && bytes[end - 1] == 0) {
+            end--;
+        }
+        return end;
+    }
+}

@@ -1,0 +1,131 @@
+package io.sierra.crash;
+
+import io.sierra.crash.Attempt.Position;
+import io.sierra.crash.Attempt.Sent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/** Replies to all clients of a cluster, with their times. Any thread. */
+final class ClientKnowledge {
+    private final Map<String, VersionHistory> histories = new ConcurrentHashMap<>();
+
+    /** Number of acknowledged events by stream. */
+    private final Map<String, Long> lengths = new ConcurrentHashMap<>();
+
+    /** Events that readers have received, by id. */
+    private final Map<UUID, StoredEvent> seen = new ConcurrentHashMap<>();
+
+    /** Time of the last acknowledged append, by partition. */
+    private final AtomicLongArray lastAcknowledged;
+
+    /** Longest time between two acknowledgements, by partition. */
+    private final AtomicLongArray longestGap;
+
+    ClientKnowledge(int partitionCount) {
+        lastAcknowledged = new AtomicLongArray(partitionCount);
+        longestGap = new AtomicLongArray(partitionCount);
+    }
+
+    private VersionHistory stream(String name) {
+        return histories.computeIfAbsent("stream " + name, VersionHistory::new);
+    }
+
+    private VersionHistory partition(int id) {
+        return histories.computeIfAbsent("partition " + id, VersionHistory::new);
+    }
+
+    /** Notes an append that was first sent at {@code begin} and acknowledged just now. */
+    void acknowledged(Attempt attempt, List<Position> positions, long begin, int node) {
+        long now = System.nanoTime();
+        String by = "stored by node " + node;
+        for (int i = 0; i < positions.size(); i++) {
+            Sent event = attempt.events().get(i);
+            Position position = positions.get(i);
+            stream(event.stream()).written(position.streamVersion(), begin, now, by);
+            partition(position.partitionId()).written(position.partitionSequence(), begin, now, by);
+            lengths.merge(event.stream(), position.streamVersion() + 1, Math::max);
+        }
+        int partition = positions.getFirst().partitionId();
+        long last = lastAcknowledged.getAndSet(partition, now);
+        longestGap.accumulateAndGet(partition, now - last, Math::max);
+    }
+
+    /** Notes a stream's last version according to a node that was asked at {@code begin}. */
+    void wasLast(String stream, long version, long begin, int node) {
+        stream(stream).wasLast(version, begin, System.nanoTime(), "last by node " + node);
+    }
+
+    /** Notes a partition's last sequence according to a node that was asked at {@code begin}. */
+    void wasLastOf(int partition, long sequence, long begin, int node) {
+        partition(partition).wasLast(sequence, begin, System.nanoTime(), "last by node " + node);
+    }
+
+    /** Notes an event that a node has just returned; its position is now final. */
+    void seen(StoredEvent event, int node) {
+        long now = System.nanoTime();
+        stream(event.stream()).wasSeen(event.streamVersion(), now, "shown by node " + node);
+        partition(event.partitionId())
+                .wasSeen(event.partitionSequence(), now, "shown by node " + node);
+        StoredEvent before = seen.putIfAbsent(event.id(), event);
+        Violation.unless(
+                before == null || before.isSameAs(event),
+                "node %d shows %s, which was %s",
+                node,
+                event,
+                before);
+    }
+
+    /** Least number of events in a stream. */
+    long lengthOf(String stream) {
+        return lengths.getOrDefault(stream, 0L);
+    }
+
+    /** Resets the measurement of the times between acknowledgements. */
+    void measureGaps() {
+        long now = System.nanoTime();
+        for (int partition = 0; partition < longestGap.length(); partition++) {
+            lastAcknowledged.set(partition, now);
+            longestGap.set(partition, 0);
+        }
+    }
+
+    /** Whether every partition has acknowledged an append since this time. */
+    boolean hasAcknowledgedSince(long nanos) {
+        for (int partition = 0; partition < lastAcknowledged.length(); partition++) {
+            if (lastAcknowledged.get(partition) - nanos <= 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Longest time without an acknowledgement in any partition, since the last reset. */
+    long longestGapMillis() {
+        long now = System.nanoTime();
+        long longest = 0;
+        for (int partition = 0; partition < longestGap.length(); partition++) {
+            long open = now - lastAcknowledged.get(partition);
+            longest = Math.max(longest, Math.max(open, longestGap.get(partition)));
+        }
+        return TimeUnit.NANOSECONDS.toMillis(longest);
+    }
+
+    /** Fails if these are not the events that readers got, or if no order explains all replies. */
+    void check(List<List<StoredEvent>> partitions) {
+        List<String> problems = new ArrayList<>();
+        for (StoredEvent event : seen.values()) {
+            List<StoredEvent> events = partitions.get(event.partitionId());
+            if (event.partitionSequence() >= events.size()
+                    || !events.get((int) event.partitionSequence()).isSameAs(event)) {
+                problems.add("was shown, and is not there: " + event);
+            }
+        }
+        histories.values().forEach(history -> history.check(problems));
+        Violation.ifAny(problems);
+    }
+}

@@ -1,0 +1,257 @@
+package io.sierra.crash;
+
+import io.sierra.client.Appended;
+import io.sierra.client.CommandId;
+import io.sierra.client.EventTypes;
+import io.sierra.client.Metadata;
+import io.sierra.client.OutcomeUnknownException;
+import io.sierra.client.RawEvent;
+import io.sierra.client.SierraClient;
+import io.sierra.client.TypedEvents;
+import io.sierra.client.UnavailableException;
+import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.protocol.version.ExpectedVersion;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The Java client with nodes that are killed, and a subscriber whose process is killed too. Each
+ * writer numbers its events and names the version that its stream must have, which reveals lost and
+ * duplicate events at once.
+ */
+final class ClientScenario {
+    private static final int WRITERS = 16;
+    private static final int MAX_PAUSE_MILLIS = 2_000;
+    private static final int PATIENCE_SECONDS = 90;
+
+    /** Longest pause of a writer if there are projections, which do more work for each event. */
+    private static final int MAX_REST_MILLIS = 100;
+
+    /** Beginning of the streams' names. */
+    static final String ORDERS = "größe-";
+
+    private final Run run;
+    private final @Nullable ProjectionDatabase database;
+    private final SplittableRandom random;
+    private final String[] nodes;
+
+    /** Version of the last acknowledged event of each stream. */
+    private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
+
+    private final ConcurrentLinkedQueue<RuntimeException> violations =
+            new ConcurrentLinkedQueue<>();
+    private volatile boolean stopping;
+
+    private ClientScenario(Run run, @Nullable ProjectionDatabase database, String... nodes) {
+        this.run = run;
+        this.database = database;
+        this.random = run.random();
+        this.nodes = nodes;
+    }
+
+    /** Runs with a subscription. */
+    static void run(Run run) throws IOException, InterruptedException {
+        run(run, /* database= */ null);
+    }
+
+    /** Runs with a projection and a reaction, and cuts their connections to the database. */
+    static void runWithProjections(Run run) throws IOException, InterruptedException {
+        try (Postgres postgres = new Postgres(run.home())) {
+            run(run, new ProjectionDatabase(postgres));
+        }
+    }
+
+    private static void run(Run run, @Nullable ProjectionDatabase database)
+            throws IOException, InterruptedException {
+        Path directory = run.newDirectory("cluster");
+        List<ClusterPlace> places = ClusterPlace.here(directory, run);
+        try (ClusterUnderTest cluster = new ClusterUnderTest(run, Shape.SMALL, places)) {
+            cluster.start();
+            new ClientScenario(
+                            run,
+                            database,
+                            places.stream()
+                                    .map(place -> ClusterPlace.text(place.clients()))
+                                    .toArray(String[]::new))
+                    .run(cluster, directory);
+            cluster.awaitEqualLogs();
+            cluster.stopAndVerify();
+        }
+        Directories.delete(directory);
+    }
+
+    private void run(ClusterUnderTest cluster, Path directory)
+            throws IOException, InterruptedException {
+        try (SierraClient client =
+                        SierraClient.builder()
+                                .nodes(nodes)
+                                .patience(Duration.ofSeconds(5))
+                                .connect();
+                Consumer consumer = startConsumer(directory)) {
+            TypedEvents<RawEvent> events = client.store(EventTypes.raw());
+            List<Thread> writers = new ArrayList<>();
+            for (int i = 0; i < WRITERS; i++) {
+                String stream = ORDERS + i;
+                SplittableRandom choices = random.split();
+                writers.add(
+                        Thread.ofPlatform()
+                                .start(() -> guard(() -> write(events, stream, choices))));
+            }
+            for (int round = 1; round <= run.rounds(); round++) {
+                pause();
+                ClusterNode victim = cluster.nodes().get(random.nextInt(cluster.nodes().size()));
+                victim.kill();
+                if (random.nextBoolean()) {
+                    consumer.restart();
+                    run.count("kills of a consumer", 1);
+                }
+                if (database != null) {
+                    database.cutConnections();
+                    run.count("cuts of the database's connections", 1);
+                }
+                pause();
+                cluster.start();
+                requireNoViolation();
+                run.say("round %d: killed %s", round, victim);
+            }
+            stopping = true;
+            for (Thread writer : writers) {
+                writer.join();
+            }
+            requireNoViolation();
+            check(events);
+            consumer.awaitAll(acknowledged, () -> handled(directory), PATIENCE_SECONDS);
+            if (database != null) {
+                consumer.awaitAll(acknowledged, () -> charged(events), PATIENCE_SECONDS);
+                Path export = directory.resolve("export.jsonl");
+                cluster.nodes().getFirst().export(export);
+                database.check(export);
+            }
+            run.count(
+                    "acknowledged",
+                    acknowledged.values().stream().mapToLong(last -> last + 1).sum());
+        }
+    }
+
+    private Consumer startConsumer(Path directory) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(nodes));
+        arguments.addFirst(database == null ? stateIn(directory).toString() : database.url());
+        return new Consumer(
+                database == null ? ConsumerMain.class : ProjectionMain.class, directory, arguments);
+    }
+
+    private static Path stateIn(Path directory) {
+        return directory.resolve("consumer");
+    }
+
+    private Map<String, Long> handled(Path directory) throws IOException {
+        return database == null
+                ? ConsumerMain.State.read(stateIn(directory)).lastVersions()
+                : database.lastVersions();
+    }
+
+    private Map<String, Long> charged(TypedEvents<RawEvent> events) {
+        Map<String, Long> last = new HashMap<>();
+        for (String stream : acknowledged.keySet()) {
+            events.read(ProjectionDatabase.PAYMENTS + stream)
+                    .backwards()
+                    .limit(1)
+                    .forEach(payment -> last.put(stream, payment.version()));
+        }
+        return last;
+    }
+
+    private void pause() throws InterruptedException {
+        TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
+    }
+
+    private void guard(Runnable writer) {
+        try {
+            writer.run();
+        } catch (RuntimeException e) {
+            violations.add(e);
+        }
+    }
+
+    private void requireNoViolation() {
+        RuntimeException violation = violations.poll();
+        if (violation != null) {
+            throw violation;
+        }
+    }
+
+    private void write(TypedEvents<RawEvent> events, String stream, SplittableRandom choices) {
+        for (long version = 0; !stopping; version++) {
+            RawEvent event =
+                    new RawEvent(
+                            "Numbered", Long.toString(version).getBytes(StandardCharsets.UTF_8));
+            CommandId id = CommandId.of(stream + " " + version);
+            ExpectedVersion expected =
+                    version == 0 ? ExpectedVersion.empty() : ExpectedVersion.at(version - 1);
+            Appended first = append(events, stream, expected, event, id);
+            Violation.unless(
+                    first.lastVersion() == version,
+                    "event %d of %s is at version %d",
+                    version,
+                    stream,
+                    first.lastVersion());
+            if (choices.nextInt(10) == 0) {
+                Appended again = append(events, stream, ExpectedVersion.any(), event, id);
+                Violation.unless(
+                        again.equals(first), "%s was answered by %s, then %s", id, first, again);
+            }
+            acknowledged.put(stream, version);
+            if (database != null) {
+                LockSupport.parkNanos(choices.nextInt(MAX_REST_MILLIS) * 1_000_000L);
+            }
+        }
+    }
+
+    /** Sends a command until its outcome is known, as the manual recommends. */
+    private static Appended append(
+            TypedEvents<RawEvent> events,
+            String stream,
+            ExpectedVersion expected,
+            RawEvent event,
+            CommandId id) {
+        while (true) {
+            try {
+                return events.append(stream, expected, List.of(event), id, Metadata.NONE);
+            } catch (OutcomeUnknownException | UnavailableException _) {
+                // The next attempt gives the outcome.
+            }
+        }
+    }
+
+    private void check(TypedEvents<RawEvent> events) {
+        acknowledged.forEach((stream, last) -> {
+            long[] next = {0};
+            events.read(stream)
+                    .forEach(event -> {
+                        String number = new String(event.event().payload(), StandardCharsets.UTF_8);
+                        Violation.unless(
+                                event.version() == next[0] && number.equals(Long.toString(next[0])),
+                                "%s has event %s at version %d, and %d was to come",
+                                stream,
+                                number,
+                                event.version(),
+                                next[0]);
+                        next[0]++;
+                    });
+            Violation.unless(
+                    next[0] == last + 1, "%s has %d events of %d", stream, next[0], last + 1);
+        });
+    }
+}

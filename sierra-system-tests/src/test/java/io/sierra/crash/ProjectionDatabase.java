@@ -1,0 +1,87 @@
+package io.sierra.crash;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The results of a {@link ProjectionMain}. */
+final class ProjectionDatabase {
+    /** Beginning of the streams with the payments of an order. */
+    static final String PAYMENTS = "payment-";
+
+    private final Postgres postgres;
+
+    ProjectionDatabase(Postgres postgres) throws IOException {
+        this.postgres = postgres;
+        postgres.query(
+                "CREATE TABLE copies (stream TEXT, version BIGINT, id TEXT, PRIMARY KEY (id))");
+    }
+
+    String url() {
+        return postgres.url();
+    }
+
+    /** Ends the connections of all others. */
+    void cutConnections() throws IOException {
+        postgres.query(
+                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+                        + " WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()");
+    }
+
+    /** Last version of each stream whose events are all in the table. */
+    Map<String, Long> lastVersions() throws IOException {
+        Map<String, Long> versions = new HashMap<>();
+        for (String row :
+                postgres.query(
+                        "SELECT MAX(version) || ' ' || stream FROM copies GROUP BY stream"
+                                + " HAVING COUNT(*) = MAX(version) + 1")) {
+            String[] words = row.split(" ", 2);
+            versions.put(words[1], Long.valueOf(words[0]));
+        }
+        return versions;
+    }
+
+    /**
+     * Compares the table with a store's export, and the payments with the orders.
+     *
+     * @param export JSON Lines
+     */
+    void check(Path export) throws IOException {
+        ObjectMapper json = new ObjectMapper();
+        Set<String> orders = new HashSet<>();
+        Map<String, List<String>> payloads = new HashMap<>();
+        for (String line : Files.readAllLines(export)) {
+            JsonNode event = json.readTree(line);
+            String stream = event.get("stream").asText();
+            payloads.computeIfAbsent(stream, _ -> new ArrayList<>())
+                    .add(event.get("payload").asText());
+            if (!stream.startsWith(PAYMENTS)) {
+                String version = event.get("stream_version").asText();
+                orders.add(String.join(" ", stream, version, event.get("event_id").asText()));
+            }
+        }
+        List<String> copies =
+                postgres.query("SELECT stream || ' ' || version || ' ' || id FROM copies");
+        Violation.unless(
+                copies.size() == orders.size() && orders.containsAll(copies),
+                "the table has %d events and not the %d of the export",
+                copies.size(),
+                orders.size());
+        payloads.forEach((stream, ordered) ->
+                Violation.unless(
+                        stream.startsWith(PAYMENTS)
+                                || ordered.equals(payloads.get(PAYMENTS + stream)),
+                        "the orders of %s are not charged once each, in their order",
+                        stream));
+        List<String> parked = postgres.query("SELECT stream || ': ' || reason FROM sierra_parked");
+        Violation.unless(parked.isEmpty(), "there are parked events: %s", parked);
+    }
+}

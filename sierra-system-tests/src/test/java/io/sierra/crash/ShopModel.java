@@ -1,0 +1,101 @@
+package io.sierra.crash;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The read model of a {@link ShopMain}, and what it should be according to an export. */
+final class ShopModel {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final Postgres database;
+
+    ShopModel(Postgres database) throws IOException {
+        this.database = database;
+        database.query(
+                "CREATE TABLE balances (customer TEXT PRIMARY KEY, cents BIGINT);"
+                        + " CREATE TABLE handled (id TEXT)");
+    }
+
+    /** Locks a table for a while, as a migration does. */
+    void lock(int seconds) throws IOException {
+        // A lost machine may hold the table longer than this waits.
+        database.query(
+                "DO $$ BEGIN SET LOCAL lock_timeout = '5s'; LOCK TABLE balances; PERFORM pg_sleep(%d); EXCEPTION WHEN lock_not_available OR deadlock_detected THEN END $$"
+                        .formatted(seconds));
+    }
+
+    /** Whether an instance has written to the read model and not committed yet. */
+    boolean isWrittenBy(long process) throws IOException {
+        return !database.query(
+                        "SELECT 1 FROM pg_stat_activity JOIN pg_locks USING (pid) WHERE application_name = 'shop-%d' AND state = 'idle in transaction' AND relation = 'balances'::regclass"
+                                .formatted(process))
+                .isEmpty();
+    }
+
+    /** Reads the events of an export, by their ids. */
+    static Map<String, JsonNode> read(Path export) throws IOException {
+        Map<String, JsonNode> events = new HashMap<>();
+        for (String line : Files.readAllLines(export)) {
+            JsonNode event = JSON.readTree(line);
+            events.put(event.get("event_id").asText(), event);
+        }
+        return events;
+    }
+
+    /** Those of these events that are not in the read model. */
+    List<JsonNode> lacks(Map<String, JsonNode> events) throws IOException {
+        Map<String, JsonNode> left = new HashMap<>(events);
+        database.query("SELECT id FROM handled").forEach(left::remove);
+        return new ArrayList<>(left.values());
+    }
+
+    List<String> parked() throws IOException {
+        return database.query("SELECT stream || ': ' || COALESCE(reason, '') FROM sierra_parked");
+    }
+
+    /** Compares the read model with one that is made of all events. */
+    void check(Map<String, JsonNode> events) throws IOException {
+        List<String> handled = database.query("SELECT id FROM handled");
+        Violation.unless(
+                handled.size() == events.size() && new HashSet<>(handled).equals(events.keySet()),
+                "the read model has %d events and not the %d of the export",
+                handled.size(),
+                events.size());
+        Map<String, Long> expected = new TreeMap<>();
+        for (JsonNode event : events.values()) {
+            JsonNode payload = contents(event.get("payload"));
+            expected.merge(payload.get("customer").asText(), cents(event, payload), Long::sum);
+        }
+        Set<String> balances =
+                new HashSet<>(database.query("SELECT customer || '=' || cents FROM balances"));
+        Violation.unless(
+                balances.equals(
+                        Set.copyOf(expected.entrySet().stream().map(Object::toString).toList())),
+                "the balances are %s, and those of the export %s",
+                balances,
+                expected);
+        Violation.unless(parked().isEmpty(), "there are parked events: %s", parked());
+    }
+
+    private static long cents(JsonNode event, JsonNode payload) throws IOException {
+        if (!payload.has("total")) {
+            return -payload.get("cents").asLong();
+        }
+        boolean isInCents = contents(event.path("metadata")).has("event_version");
+        return payload.get("total").asLong() * (isInCents ? 1 : 100);
+    }
+
+    private static JsonNode contents(JsonNode field) throws IOException {
+        return field.isTextual() ? JSON.readTree(field.asText()) : field;
+    }
+}

@@ -1,0 +1,40 @@
+package io.sierra.crash;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Base of tests with the short scenarios, in several classes that run side by side. {@code
+ * bin/crash-test} has all of them, for any duration.
+ */
+abstract class ShortScenarios {
+    @TempDir Path directory;
+
+    @BeforeAll
+    static void makeServersStartQuickly() throws Exception {
+        System.setProperty(ServerProcess.SHORT_RUN, "true");
+        ServerProcess.archiveClasses(Path.of("..").toRealPath());
+    }
+
+    final void run(String name, int rounds) throws Exception {
+        Scenario scenario =
+                Scenarios.ALL.stream().filter(s -> s.name().equals(name)).findFirst().orElseThrow();
+        long seed = Long.getLong("sierra.seed", System.nanoTime() % 1_000_000_000);
+        ScenarioRunner runner =
+                new ScenarioRunner(
+                        Path.of("..").toRealPath(), directory, ClusterOptions.DEFAULTS, System.out);
+
+        ScenarioRunner.Result result = runner.run(scenario, rounds, seed, true);
+
+        assumeTrue(
+                result.outcome() != ScenarioRunner.Outcome.SKIPPED,
+                () -> "SKIPPED: " + name + ": " + result.details());
+        assertThat(result.outcome())
+                .as("-Dsierra.seed=%d %s", seed, result.details())
+                .isEqualTo(ScenarioRunner.Outcome.PASSED);
+    }
+}

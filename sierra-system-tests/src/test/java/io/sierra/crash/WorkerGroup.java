@@ -1,0 +1,153 @@
+package io.sierra.crash;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.RespValue.Failed;
+import io.sierra.client.resp.RespValue.Push;
+import io.sierra.crash.Attempt.Outcome;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A group with as many members as there are nodes. Each joins at the next node when its own is gone
+ * or knows no groups. Together they must get every event at least once, each partition in order.
+ */
+final class WorkerGroup implements AutoCloseable {
+    private static final String NAME = "workers";
+    private static final int WINDOW = 100;
+    private static final int HEARTBEAT_MILLIS = 1_000;
+    private static final int TIMEOUT_MILLIS = 15_000;
+    private static final int REST_MILLIS = 300;
+    private static final int PATIENCE_SECONDS = 120;
+
+    private final List<InetSocketAddress> nodes;
+    private final List<Thread> members = new ArrayList<>();
+    private final Set<UUID> done = ConcurrentHashMap.newKeySet();
+    private volatile boolean closed;
+    private volatile String lastRefusal = "nothing";
+    private volatile @Nullable RuntimeException failure;
+
+    /** Starts the members. */
+    WorkerGroup(List<InetSocketAddress> nodes) {
+        this.nodes = nodes;
+        for (int i = 0; i < nodes.size(); i++) {
+            int first = i;
+            members.add(Thread.ofVirtual().start(() -> work(first)));
+        }
+    }
+
+    private void work(int firstNode) {
+        try {
+            for (int i = firstNode; !closed; i++) {
+                try (Connection server =
+                        new Connection(nodes.get(i % nodes.size()), TIMEOUT_MILLIS)) {
+                    receive(server);
+                } catch (IOException e) {
+                    lastRefusal = e.toString();
+                    TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
+                }
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            failure = e;
+        }
+    }
+
+    private void receive(Connection server) throws IOException {
+        List<Object> words = new ArrayList<>(List.of("EPSUB", "*", "FROM", 0, "WINDOW", WINDOW));
+        words.addAll(List.of("WITH", "GROUP", NAME, "HEARTBEAT", HEARTBEAT_MILLIS));
+        server.sendOnly(words.toArray());
+        Map<Integer, Long> lastSequences = new HashMap<>();
+        while (!closed) {
+            RespValue value = server.next();
+            if (value instanceof Failed(String message)) {
+                throw new IOException(message);
+            }
+            if (value instanceof Push(List<RespValue> elements)) {
+                switch (elements.getFirst().toString()) {
+                    case "message" -> {
+                        accept(StoredEvent.of(elements.get(3)), lastSequences);
+                        server.sendOnly("EACK", elements.get(1), elements.get(2).asNumber());
+                    }
+                    case "assigned" -> lastSequences.clear();
+                    case "error" -> throw new IOException(elements.toString());
+                    default -> {}
+                }
+            }
+        }
+    }
+
+    private void accept(StoredEvent event, Map<Integer, Long> lastSequences) {
+        Long last = lastSequences.put(event.partitionId(), event.partitionSequence());
+        Violation.unless(
+                last == null || last < event.partitionSequence(),
+                "a member of a group got %s after sequence %s",
+                event,
+                last);
+        done.add(event.id());
+    }
+
+    /**
+     * Waits until the members have had all acknowledged events, and deletes the group, so that it
+     * stores no more positions. No writer may run meanwhile.
+     */
+    void finish(Ledger ledger) throws IOException, InterruptedException {
+        List<Attempt> missing = new ArrayList<>(ledger.with(Outcome.STORED));
+        Violation.unlessWithin(
+                PATIENCE_SECONDS,
+                () -> {
+                    missing.removeIf(this::isDone);
+                    return missing.isEmpty() || failure != null;
+                },
+                () ->
+                        "the group, whose last refusal was %s, has not got %d appends such as %s"
+                                .formatted(lastRefusal, missing.size(), missing.getFirst()));
+        close();
+        for (Thread member : members) {
+            member.join();
+        }
+        RuntimeException failed = failure;
+        if (failed != null) {
+            throw failed;
+        }
+        delete();
+    }
+
+    private boolean isDone(Attempt attempt) {
+        return attempt.events().stream().allMatch(event -> done.contains(event.id()));
+    }
+
+    private void delete() throws IOException, InterruptedException {
+        Deadline deadline = new Deadline(PATIENCE_SECONDS);
+        try (Connection server = new Connection(nodes.getFirst())) {
+            while (server.call("EGROUP", NAME, "DELETE") instanceof Failed refusal
+                    && !refusal.code().equals("NOTFOUND")) {
+                Violation.unless(
+                        !deadline.isOver(),
+                        "a group whose members have left cannot be deleted: %s",
+                        refusal.message());
+                TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
+            }
+        }
+    }
+
+    /** Number of events that the members have had. */
+    int events() {
+        return done.size();
+    }
+
+    /** Ends the members, each with its next event or heartbeat. */
+    @Override
+    public void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,162 @@
+package io.sierra.crash;
+
+import io.sierra.client.EventTypes;
+import io.sierra.client.RawEvent;
+import io.sierra.client.Recorded;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
+import io.sierra.client.Transaction;
+import io.sierra.client.TypedEvents;
+import io.sierra.client.UnavailableException;
+import io.sierra.crash.WorkerJournal.Step;
+import io.sierra.protocol.version.ExpectedVersion;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** A program with workers of all groups of {@link WorkersScenario}. It ends at a failure. */
+final class WorkersMain {
+    private static final int PARALLEL = 2;
+
+    /** Timeouts after which raw workers go to another node, with a command in doubt. */
+    private static final int[] TIMEOUTS_MILLIS = {1_000, 15_000};
+
+    /** One of so many handlers fails, and one is so slow that its event is claimed. */
+    private static final int MISHAP_ODDS = 100;
+
+    private final WorkerJournal journal;
+    private final SplittableRandom random;
+
+    /** State of each thread of the Java client. */
+    private final Map<Long, Handler> handlers = new ConcurrentHashMap<>();
+
+    private WorkersMain(WorkerJournal journal, long seed) {
+        this.journal = journal;
+        this.random = new SplittableRandom(seed);
+    }
+
+    /** Takes the journal's file, a seed, a name that its consumers keep, and the nodes. */
+    public static void main(String[] arguments) throws IOException, InterruptedException {
+        Thread.setDefaultUncaughtExceptionHandler((_, e) -> {
+            System.getLogger("workers").log(System.Logger.Level.ERROR, "a worker has failed", e);
+            Runtime.getRuntime().halt(1);
+        });
+        WorkersMain program =
+                new WorkersMain(
+                        new WorkerJournal(Path.of(arguments[0])), Long.parseLong(arguments[1]));
+        String[] nodes = Arrays.copyOfRange(arguments, 3, arguments.length);
+        program.startRaw(arguments[2], nodes);
+        program.startTyped(nodes);
+    }
+
+    private void startRaw(String name, String[] nodes) {
+        List<InetSocketAddress> addresses =
+                Arrays.stream(nodes).map(WorkersMain::addressOf).toList();
+        for (String group : List.of(WorkersScenario.PLAIN, WorkersScenario.TRANSACTIONS)) {
+            for (int timeout : TIMEOUTS_MILLIS) {
+                RawWorker worker =
+                        new RawWorker(
+                                name + "-" + group + "-" + timeout,
+                                group,
+                                new RoamingClient(addresses, random.split(), timeout),
+                                journal,
+                                random.split());
+                Thread.ofPlatform()
+                        .start(() -> {
+                            try {
+                                worker.run();
+                            } catch (InterruptedException e) {
+                                throw new IllegalStateException(e);
+                            }
+                        });
+            }
+        }
+    }
+
+    private static InetSocketAddress addressOf(String node) {
+        int colon = node.lastIndexOf(':');
+        return new InetSocketAddress(
+                node.substring(0, colon), Integer.parseInt(node.substring(colon + 1)));
+    }
+
+    private void startTyped(String[] nodes) throws InterruptedException {
+        TypedEvents<RawEvent> events = connect(nodes).store(EventTypes.raw());
+        long seed = random.nextLong();
+        for (String stream : WorkersScenario.STREAMS) {
+            Subscription workers =
+                    events.workers(WorkersScenario.TYPED).stream(stream)
+                            .parallel(PARALLEL)
+                            .maxDeliveries(Integer.MAX_VALUE)
+                            .retryAfter(Duration.ofMillis(10))
+                            .claimAfter(Duration.ofMillis(WorkersScenario.CLAIM_MILLIS))
+                            .intoStreams((event, result) ->
+                                    handlers.computeIfAbsent(
+                                                    Thread.currentThread().threadId(),
+                                                    thread -> new Handler(thread, seed))
+                                            .handle(event, result));
+            Thread.ofPlatform().start(workers::join);
+        }
+    }
+
+    /** Connects as soon as a node is up. */
+    private static SierraClient connect(String[] nodes) throws InterruptedException {
+        while (true) {
+            try {
+                return SierraClient.builder().nodes(nodes).connect();
+            } catch (UnavailableException _) {
+                TimeUnit.MILLISECONDS.sleep(100);
+            }
+        }
+    }
+
+    /**
+     * The handler on one thread. It sees no commands, but a worker has its outcome confirmed before
+     * it asks for the next event.
+     */
+    private final class Handler {
+        private final String name;
+        private final SplittableRandom choices;
+        private @Nullable Recorded<RawEvent> done;
+
+        Handler(long thread, long seed) {
+            name = ProcessHandle.current().pid() + "-" + thread;
+            choices = new SplittableRandom(seed + thread);
+        }
+
+        void handle(Recorded<RawEvent> event, Transaction<RawEvent> result)
+                throws IOException, InterruptedException {
+            if (done != null) {
+                note(Step.ACKNOWLEDGED, done);
+                done = null;
+            }
+            note(Step.GETS, event);
+            int fate = choices.nextInt(MISHAP_ODDS);
+            if (fate == 0) {
+                TimeUnit.MILLISECONDS.sleep(2L * WorkersScenario.CLAIM_MILLIS);
+            }
+            journal.asks(name);
+            if (fate == 1) {
+                throw new IOException("a handler fails on purpose");
+            }
+            result.append(
+                    WorkersScenario.resultsOf(event.stream(), WorkersScenario.TYPED),
+                    ExpectedVersion.any(),
+                    new RawEvent(
+                            name, Long.toString(event.version()).getBytes(StandardCharsets.UTF_8)));
+            done = event;
+        }
+
+        private void note(Step step, Recorded<RawEvent> event) {
+            journal.note(step, name, event.stream(), WorkersScenario.TYPED, event.version());
+        }
+    }
+}

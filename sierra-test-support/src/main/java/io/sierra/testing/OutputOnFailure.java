@@ -1,0 +1,76 @@
+package io.sierra.testing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.opentest4j.TestAbortedException;
+
+/**
+ * Prints the stack trace and the most recent output of a failed test, and the reason for a skipped
+ * one if it starts with {@code SKIPPED}. Maven redirects all other output of tests to files. JUnit
+ * loads this extension as a service.
+ */
+public final class OutputOnFailure
+        implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
+    private static final OutputTail TAIL = new OutputTail(16 * 1024);
+
+    static {
+        System.setOut(new PrintStream(TAIL.recording(System.out), true, UTF_8));
+        System.setErr(new PrintStream(TAIL.recording(System.err), true, UTF_8));
+    }
+
+    private final PrintStream console;
+
+    /** Prints to the standard error of the process, which Maven does not redirect. */
+    public OutputOnFailure() {
+        this(new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8));
+    }
+
+    OutputOnFailure(PrintStream console) {
+        this.console = console;
+    }
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        TAIL.drain();
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) {
+        report(context);
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        report(context);
+    }
+
+    private void report(ExtensionContext context) {
+        String output = TAIL.drain();
+        Throwable failure = context.getExecutionException().orElse(null);
+        if (failure instanceof TestAbortedException) {
+            String reason = String.valueOf(failure.getMessage());
+            if (reason.contains("SKIPPED")) {
+                console.println(reason.substring(reason.indexOf("SKIPPED")));
+            }
+        } else if (failure != null) {
+            StringWriter trace = new StringWriter();
+            failure.printStackTrace(new PrintWriter(trace));
+            console.printf(
+                    "FAILED: %s%s %s%n%s%s",
+                    context.getRequiredTestClass().getName(),
+                    context.getTestMethod().map(method -> "#" + method.getName()).orElse(""),
+                    context.getDisplayName(),
+                    trace,
+                    output.isBlank() ? "" : "Output of the test:\n" + output);
+        }
+    }
+}

@@ -1,0 +1,18 @@
+package io.sierra.testing;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
+
+/**
+ * Marks a test that runs only in {@code ./mvnw -Psystem verify}, because it needs root, a database
+ * server, a browser, containers or an earlier release, or takes more than about ten seconds.
+ */
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+@Inherited
+@Tag("system")
+public @interface SystemTest {}

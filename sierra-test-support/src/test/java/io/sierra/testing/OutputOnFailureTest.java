@@ -1,0 +1,55 @@
+package io.sierra.testing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.platform.testkit.engine.EngineTestKit;
+
+final class OutputOnFailureTest {
+    private static final ByteArrayOutputStream CONSOLE = new ByteArrayOutputStream();
+
+    /** Surefire does not run static nested classes. */
+    static class Example {
+        @RegisterExtension
+        static final OutputOnFailure EXTENSION =
+                new OutputOnFailure(new PrintStream(CONSOLE, true, UTF_8));
+
+        @Test
+        void passes() {
+            System.out.println("quiet");
+        }
+
+        @Test
+        void lacksAProgram() {
+            assumeTrue(false, "SKIPPED: no program");
+        }
+
+        @Test
+        void fails() {
+            System.out.println("beginning" + ".".repeat(100_000));
+            System.err.println("größe 客户");
+            throw new IllegalStateException("reason");
+        }
+    }
+
+    @Test
+    void console_showsFailuresWithTheEndOfTheirOutput_andMissingPrograms() {
+        EngineTestKit.engine("junit-jupiter")
+                .selectors(selectClass(Example.class))
+                .execute()
+                .testEvents()
+                .assertStatistics(tests -> tests.succeeded(1).aborted(1).failed(1));
+
+        assertThat(CONSOLE.toString(UTF_8))
+                .contains("Example#fails", "IllegalStateException: reason", "...\ngröße 客户")
+                .contains("SKIPPED: no program")
+                .doesNotContain("beginning", "quiet")
+                .hasSizeLessThan(50_000);
+    }
+}
