@@ -13,10 +13,12 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -160,5 +162,30 @@ public record BucketFiles(
     private SegmentHeader header(SegmentId segment, long previousDataEnd) {
         return SegmentHeader.of(
                 segment, storeId, clock.millis() * BucketStore.NANOS_PER_MILLI, previousDataEnd);
+    }
+
+    /**
+     * @deprecated Use the canonical constructor. This one records no features in {@code meta.json}.
+     */
+    @Deprecated
+    public BucketFiles(
+            Device device,
+            MappingCache mappings,
+            UUID storeId,
+            long segmentSizeBytes,
+            SegmentLengths lengths,
+            Executor background,
+            InstantSource clock) {
+        this(
+                device,
+                mappings,
+                storeId,
+                segmentSizeBytes,
+                lengths,
+                background,
+                clock,
+                FeatureGate.OPEN,
+                new SecureRandom(),
+                TimeUnit.HOURS.toMillis(1));
     }
 }

@@ -156,4 +156,28 @@ public final class BucketRecovery {
             log.fail(damage);
         }
     }
+
+    /**
+     * @deprecated Use the overload with a {@link Quorum}, and pass {@link Quorum#ALONE}.
+     */
+    @Deprecated
+    public static Bucket recover(
+            int bucketId,
+            Partitioning partitioning,
+            BucketFiles files,
+            IndexOptions indexOptions,
+            long cacheBytes,
+            RandomGenerator random,
+            DamageListener damageListener)
+            throws IOException {
+        return recover(
+                bucketId,
+                partitioning,
+                files,
+                indexOptions,
+                cacheBytes,
+                random,
+                Quorum.ALONE,
+                damageListener);
+    }
 }

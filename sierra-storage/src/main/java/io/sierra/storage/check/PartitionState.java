@@ -2,6 +2,7 @@ package io.sierra.storage.check;
 
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.log.LogFollower;
+import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.FrameReader;
 import java.util.function.Consumer;
@@ -86,5 +87,15 @@ public final class PartitionState<E extends LogFollower.Entry> {
     /** End of the log, as a checkpoint tells it. */
     public Checkpoint.Position position() {
         return log.position(damaged);
+    }
+
+    /**
+     * @deprecated Use {@link #moveBehind(FrameReader, LogFollower.Entry, long)}. This method
+     *     requires a raw type or the type argument {@link UnconfirmedEntry}.
+     */
+    @Deprecated
+    @SuppressWarnings("unchecked")
+    public void moveBehind(FrameReader entry, long location) {
+        moveBehind(entry, (E) UnconfirmedEntry.of(entry), location);
     }
 }

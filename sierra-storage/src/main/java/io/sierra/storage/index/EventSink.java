@@ -61,4 +61,44 @@ public interface EventSink {
      * @param number of the order in its partition
      */
     record LifeEnd(long keyHigh, long keyLow, long number, long frameFileOffset) implements Item {}
+
+    /**
+     * @deprecated Pass an {@link Event} to {@link #accept}.
+     */
+    @Deprecated
+    default void event(
+            int partitionId,
+            long partitionSequence,
+            long streamKeyHigh,
+            long streamKeyLow,
+            long streamVersion,
+            boolean hasDefaultPartitionKey,
+            long eventIdHigh,
+            long eventIdLow,
+            long frameFileOffset) {
+        accept(
+                new Event(
+                        partitionId,
+                        partitionSequence,
+                        streamKeyHigh,
+                        streamKeyLow,
+                        streamVersion,
+                        hasDefaultPartitionKey,
+                        eventIdHigh,
+                        eventIdLow,
+                        frameFileOffset));
+    }
+
+    /**
+     * @deprecated Pass a {@link Loss} to {@link #accept}.
+     */
+    @Deprecated
+    default void lost(
+            int partitionId,
+            long firstSequence,
+            long endSequence,
+            List<LostEntries.Versions> versions,
+            long frameFileOffset) {
+        accept(new Loss(partitionId, firstSequence, endSequence, versions, frameFileOffset));
+    }
 }

@@ -3,6 +3,8 @@ package io.sierra.storage.index;
 import io.sierra.storage.index.ComparingDevice.DifferenceException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.LostEntries;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -402,5 +404,65 @@ public final class IndexCheck {
 
     private IndexFileId idOf(IndexKind kind, int firstSegment, int lastSegment) {
         return new IndexFileId(bucketDirectory, kind, firstSegment, lastSegment);
+    }
+
+    /**
+     * @deprecated Use {@link #add(OpenIndex, EventSink.Event)}.
+     */
+    @Deprecated
+    public static long add(
+            OpenIndex index,
+            int partitionId,
+            long partitionSequence,
+            long streamKeyHigh,
+            long streamKeyLow,
+            long streamVersion,
+            boolean hasDefaultPartitionKey,
+            long eventIdHigh,
+            long eventIdLow,
+            long frameFileOffset) {
+        return add(
+                index,
+                new EventSink.Event(
+                        partitionId,
+                        partitionSequence,
+                        streamKeyHigh,
+                        streamKeyLow,
+                        streamVersion,
+                        hasDefaultPartitionKey,
+                        eventIdHigh,
+                        eventIdLow,
+                        frameFileOffset));
+    }
+
+    /**
+     * @deprecated Use {@link #add(OpenIndex, EventSink.Loss)}.
+     */
+    @Deprecated
+    public static void addLost(
+            OpenIndex index,
+            int partitionId,
+            long firstSequence,
+            long endSequence,
+            List<LostEntries.Versions> versions,
+            long frameFileOffset) {
+        add(
+                index,
+                new EventSink.Loss(
+                        partitionId, firstSequence, endSequence, versions, frameFileOffset));
+    }
+
+    /**
+     * @deprecated Use {@link #add(OpenIndex, EventSink.Loss)}.
+     */
+    @Deprecated
+    public static void addLost(OpenIndex index, FrameReader lost) {
+        addLost(
+                index,
+                lost.partitionId(),
+                lost.firstSequence(),
+                lost.endSequence(),
+                lost.lostVersions(),
+                lost.fileOffset());
     }
 }

@@ -291,4 +291,12 @@ public final class MappingCache implements AutoCloseable {
      */
     public record Counters(
             long hits, long misses, long mappings, long mappedBytes, long evictions) {}
+
+    /**
+     * @deprecated Keep the value that was passed to the constructor.
+     */
+    @Deprecated
+    public int maxMappings() {
+        return maxMappings;
+    }
 }

@@ -176,4 +176,60 @@ public record UnconfirmedEntry(
                             fileOffset));
         }
     }
+
+    /**
+     * @deprecated Use the canonical constructor, with a null erasure.
+     */
+    @Deprecated
+    public UnconfirmedEntry(
+            long logIndex,
+            long lastLogIndex,
+            long term,
+            long firstSequence,
+            long endSequence,
+            int chain,
+            int segmentNumber,
+            long fileOffset,
+            int lengthBytes,
+            long[] events,
+            @Nullable List<LostEntries.Versions> lost) {
+        this(
+                logIndex,
+                lastLogIndex,
+                term,
+                firstSequence,
+                endSequence,
+                chain,
+                segmentNumber,
+                fileOffset,
+                lengthBytes,
+                events,
+                lost,
+                /* erasure= */ null);
+    }
+
+    /**
+     * @deprecated Use the overload with an erasure, and pass null.
+     */
+    @Deprecated
+    public static UnconfirmedEntry of(
+            long logIndex,
+            long term,
+            long firstSequence,
+            int chain,
+            int segmentNumber,
+            long fileOffset,
+            int lengthBytes,
+            long[] events) {
+        return of(
+                logIndex,
+                term,
+                firstSequence,
+                chain,
+                segmentNumber,
+                fileOffset,
+                lengthBytes,
+                events,
+                /* erasure= */ null);
+    }
 }

@@ -422,4 +422,35 @@ public final class BucketReader {
         }
         return false;
     }
+
+    /**
+     * @deprecated Use the constructor with {@link Erasures}. This reader returns erased events
+     *     until their segment has been compacted.
+     */
+    @Deprecated
+    public BucketReader(
+            Device device,
+            MappingCache mappings,
+            IntFunction<SegmentId> segments,
+            BucketIndex index,
+            IntFunction<@Nullable String> damage,
+            LongConsumer onDamagedFrame) {
+        this(device, mappings, segments, index, Erasures.NONE, damage, onDamagedFrame);
+    }
+
+    /**
+     * @deprecated Use {@link #scanPartition(int, ScanRange, long, long, EventVisitor)}.
+     */
+    @Deprecated
+    public boolean scanPartition(
+            int partitionId,
+            long firstSequence,
+            long lastSequence,
+            long count,
+            long watermark,
+            EventVisitor visitor)
+            throws IOException {
+        ScanRange range = new ScanRange(firstSequence, lastSequence, /* isBackwards= */ false);
+        return scanPartition(partitionId, range, count, watermark, visitor) != ScanRange.NO_MORE;
+    }
 }

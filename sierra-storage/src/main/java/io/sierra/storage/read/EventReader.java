@@ -19,6 +19,10 @@ import java.util.stream.IntStream;
  * <p>Every read is bounded by a watermark that its caller fixed beforehand, from {@link
  * #watermark}: events at or above it are not seen, even if they have been confirmed meanwhile. A
  * pipelined append after a read never shows in that read.
+ *
+ * <p>An implementation must override the {@link ScanRange} overloads of {@code scanStream} and
+ * {@code scanPartition}. One that overrides only the other overloads, as in release 0.1.0, supports
+ * only ascending ranges without a selection.
  */
 public interface EventReader {
 
@@ -236,14 +240,20 @@ public interface EventReader {
      * @param watermark of the stream's partition
      * @return version at which the range goes on, or {@link ScanRange#NO_MORE}
      */
-    long scanStream(
+    default long scanStream(
             StreamId streamId,
             PartitionKey partitionKey,
             ScanRange range,
             long count,
             long watermark,
             EventVisitor visitor)
-            throws IOException;
+            throws IOException {
+        AscendingScan scan = new AscendingScan(range, EventView::streamVersion, visitor);
+        return scanStream(
+                        streamId, partitionKey, range.first(), range.last(), count, watermark, scan)
+                ? scan.next()
+                : ScanRange.NO_MORE;
+    }
 
     /**
      * Visits events of a partition in the order of the range.
@@ -252,7 +262,12 @@ public interface EventReader {
      * @param count most events to visit
      * @return sequence at which the range goes on, or {@link ScanRange#NO_MORE}
      */
-    long scanPartition(
+    default long scanPartition(
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
-            throws IOException;
+            throws IOException {
+        AscendingScan scan = new AscendingScan(range, EventView::partitionSequence, visitor);
+        return scanPartition(partitionId, range.first(), range.last(), count, watermark, scan)
+                ? scan.next()
+                : ScanRange.NO_MORE;
+    }
 }

@@ -323,4 +323,16 @@ public final class FrameEncoder {
                 .add(buffer, start + body, length - body)
                 .value();
     }
+
+    /**
+     * @deprecated Use the overload with {@code carriedBytes}, and pass 0.
+     */
+    @Deprecated
+    public void encodeCheckpoint(
+            ByteBuffer buffer,
+            FrameStamp stamp,
+            Collection<Checkpoint.Position> positions,
+            int lengthBytes) {
+        encodeCheckpoint(buffer, stamp, positions, /* carriedBytes= */ 0, lengthBytes);
+    }
 }

@@ -51,7 +51,7 @@ public final class FrameReader {
     private @Nullable SlowPages slowPages;
 
     private SegmentId segment;
-    private final String file;
+    private String file;
     private MemorySegment data;
 
     /**
@@ -781,5 +781,16 @@ public final class FrameReader {
             }
         }
         return true;
+    }
+
+    /**
+     * @deprecated Create a new reader for each segment.
+     */
+    @Deprecated
+    public void wrap(SegmentId newSegment, String newFile, MemorySegment newData) {
+        segment = newSegment;
+        file = newFile;
+        isBeforeZeros = false;
+        wrapPart(newData, 0);
     }
 }

@@ -366,4 +366,12 @@ public final class FrameSearch implements AutoCloseable {
     public void close() throws IOException {
         window.close();
     }
+
+    /**
+     * @deprecated Use {@link #after}.
+     */
+    @Deprecated
+    public long behind(Verdict verdict) {
+        return after(verdict);
+    }
 }

@@ -19,5 +19,10 @@ public enum Interruption {
     CORRUPTION,
 
     /** Corruption of such data whose end is unknown. */
-    ROT_TO_THE_END
+    ROT_TO_THE_END;
+
+    /**
+     * @deprecated Use {@link #CORRUPTION}.
+     */
+    @Deprecated public static final Interruption ROT = CORRUPTION;
 }

@@ -73,4 +73,21 @@ public record ReplicaState(
         }
         return states;
     }
+
+    /**
+     * @deprecated Use the canonical constructor, with a watermark of 0.
+     */
+    @Deprecated
+    public ReplicaState(
+            int partitionId, long promised, long configurationIndex, byte[] configuration) {
+        this(partitionId, promised, configurationIndex, configuration, /* watermark= */ 0);
+    }
+
+    /**
+     * @deprecated Use the canonical constructor.
+     */
+    @Deprecated
+    public static ReplicaState promise(int partitionId, long promised) {
+        return new ReplicaState(partitionId, promised, 0, NOTHING, /* watermark= */ 0);
+    }
 }
