@@ -86,4 +86,33 @@ public record ClusterOptions(
     public int copiesOn(int nodes) {
         return Math.min(nodes, replicationFactor == 0 ? USUAL_COPIES : replicationFactor);
     }
+
+    /**
+     * @deprecated Use a constructor with {@code moveBytesPerSecond}. This one sets it to 16 MB.
+     */
+    @Deprecated
+    public ClusterOptions(
+            int nodeIndex,
+            int nodeCount,
+            int replicationFactor,
+            InetSocketAddress address,
+            List<String> peers,
+            boolean multicast,
+            @Nullable Path keys,
+            String clientAddress,
+            String version,
+            Duration patience) {
+        this(
+                nodeIndex,
+                nodeCount,
+                replicationFactor,
+                address,
+                peers,
+                multicast,
+                keys,
+                /* moveBytesPerSecond= */ 16_000_000,
+                clientAddress,
+                version,
+                patience);
+    }
 }

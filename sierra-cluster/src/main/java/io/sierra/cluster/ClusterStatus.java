@@ -112,6 +112,43 @@ public record ClusterStatus(
         public static Member unseen(int index) {
             return new Member(index, false, 0, "", "", "", 0, 0, 0, 0, 0);
         }
+
+        /**
+         * @deprecated Use the canonical constructor, with an empty TLS address.
+         */
+        @Deprecated
+        public Member(
+                int index,
+                boolean isUp,
+                long upSinceMillis,
+                String address,
+                String clientAddress,
+                String version,
+                long usableBytes,
+                long totalBytes,
+                int wantedNodes,
+                int wantedCopies,
+                int protocol,
+                @Nullable Long clockAheadMillis,
+                String refusal,
+                @Nullable Long lag) {
+            this(
+                    index,
+                    isUp,
+                    upSinceMillis,
+                    address,
+                    clientAddress,
+                    /* tlsAddress= */ "",
+                    version,
+                    usableBytes,
+                    totalBytes,
+                    wantedNodes,
+                    wantedCopies,
+                    protocol,
+                    clockAheadMillis,
+                    refusal,
+                    lag);
+        }
     }
 
     /**
@@ -134,4 +171,18 @@ public record ClusterStatus(
             List<Integer> voters,
             List<Integer> wanted,
             long leaderChanges) {}
+
+    /**
+     * @deprecated Use the canonical constructor, with an empty list of conflicts.
+     */
+    @Deprecated
+    public ClusterStatus(
+            int nodeIndex,
+            int nodeCount,
+            int replicationFactor,
+            List<Integer> waitsFor,
+            List<Member> nodes,
+            List<Partition> partitions) {
+        this(nodeIndex, nodeCount, replicationFactor, waitsFor, nodes, partitions, List.of());
+    }
 }

@@ -1,5 +1,6 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.internal.LegacyAppends;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
@@ -34,12 +35,23 @@ public interface Node extends AutoCloseable {
     }
 
     /**
-     * Hands an append to its partition. Never blocks.
+     * Hands an append to its partition. Never blocks. An implementation must override this method;
+     * the default serves those that override the deprecated overload instead.
      *
      * @return null if the request was accepted and its sink will be told; otherwise why it was
      *     refused, and the sink will not be told
      */
-    @Nullable Failure offer(AppendRequest request);
+    default @Nullable Failure offer(AppendRequest request) {
+        return offer(LegacyAppends.toLegacy(request));
+    }
+
+    /**
+     * @deprecated Use {@link #offer(AppendRequest)}.
+     */
+    @Deprecated
+    default @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
+        return offer(LegacyAppends.toCurrent(request));
+    }
 
     /**
      * Reason why a partition cannot be read, or not yet ({@link Failure.PartitionLoading}), or null

@@ -75,4 +75,25 @@ public record NodeOptions(
                 subscriptionThreads,
                 options);
     }
+
+    /**
+     * @deprecated Use the canonical constructor, with a null cluster.
+     */
+    @Deprecated
+    public NodeOptions(
+            Path directory,
+            StoreOptions store,
+            SyncPolicy syncPolicy,
+            Duration syncInterval,
+            int writerThreads,
+            int subscriptionThreads) {
+        this(
+                directory,
+                store,
+                syncPolicy,
+                syncInterval,
+                writerThreads,
+                subscriptionThreads,
+                /* cluster= */ null);
+    }
 }

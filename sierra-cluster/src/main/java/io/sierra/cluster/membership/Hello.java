@@ -111,6 +111,11 @@ public record Hello(
         public boolean isScarce() {
             return totalBytes - usableBytes > totalBytes / 100 * MOST_USED_PERCENT;
         }
+
+        /**
+         * @deprecated Use {@code new Room(0, 0)}.
+         */
+        @Deprecated public static final Room UNKNOWN = new Room(0, 0);
     }
 
     /** Program of its node. */
@@ -228,5 +233,86 @@ public record Hello(
     private static Set<String> names(DataInputStream in) throws IOException {
         String names = in.readUTF();
         return names.isEmpty() ? Set.of() : Set.copyOf(List.of(names.split(SEPARATOR, -1)));
+    }
+
+    /**
+     * @deprecated Use the canonical constructor, with an empty TLS address.
+     */
+    @Deprecated
+    public Hello(
+            long incarnation,
+            @Nullable UUID clusterId,
+            boolean isEmpty,
+            Layout layout,
+            Wanted wanted,
+            ClusterSize size,
+            Resize resize,
+            long startedAtMillis,
+            Room room,
+            String address,
+            String clientAddress,
+            String version,
+            Protocol protocol,
+            Knowledge knowledge) {
+        this(
+                incarnation,
+                clusterId,
+                isEmpty,
+                layout,
+                wanted,
+                size,
+                resize,
+                startedAtMillis,
+                room,
+                address,
+                clientAddress,
+                /* tlsAddress= */ "",
+                version,
+                protocol,
+                knowledge);
+    }
+
+    /**
+     * @deprecated Use the canonical constructor. This one describes a node that reports no
+     *     features.
+     */
+    @Deprecated
+    public Hello(
+            long incarnation,
+            @Nullable UUID clusterId,
+            boolean isEmpty,
+            Layout layout,
+            Wanted wanted,
+            ClusterSize size,
+            Resize resize,
+            long startedAtMillis,
+            Room room,
+            String address,
+            String clientAddress,
+            String version,
+            Protocol protocol) {
+        this(
+                incarnation,
+                clusterId,
+                isEmpty,
+                layout,
+                wanted,
+                size,
+                resize,
+                startedAtMillis,
+                room,
+                address,
+                clientAddress,
+                version,
+                protocol,
+                Knowledge.UNTOLD);
+    }
+
+    /**
+     * @deprecated Use {@link #incarnation}.
+     */
+    @Deprecated
+    public long life() {
+        return incarnation;
     }
 }

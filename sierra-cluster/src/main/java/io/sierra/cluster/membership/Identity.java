@@ -80,4 +80,12 @@ public record Identity(
     public Identity in(UUID cluster, boolean founding) {
         return new Identity(nodeIndex, incarnation, cluster, founding);
     }
+
+    /**
+     * @deprecated Use {@link #incarnation}.
+     */
+    @Deprecated
+    public long life() {
+        return incarnation;
+    }
 }

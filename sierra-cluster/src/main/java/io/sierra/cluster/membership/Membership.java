@@ -3,6 +3,8 @@ package io.sierra.cluster.membership;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Hello.Layout;
 import io.sierra.cluster.partition.Member;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.Features;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -498,5 +500,46 @@ public final class Membership {
             return new Member(node, peer.hello.incarnation());
         }
         return voters.stream().filter(voter -> voter.node() == node).findFirst().orElse(null);
+    }
+
+    /**
+     * @deprecated Use {@link #onFeatures(Set, Set)}, with no proposed features.
+     */
+    @Deprecated
+    public void onFeatures(Set<String> changed) {
+        onFeatures(changed, Set.of());
+    }
+
+    /**
+     * @deprecated Use {@code FeatureAgreement.refusalOf}, which also considers nodes that are down.
+     */
+    @Deprecated
+    public Failure.@Nullable InvalidArgument refusalOfErasures() {
+        return refusalOfFeature(Features.ERASURES, "nothing can be erased");
+    }
+
+    /**
+     * @deprecated Use {@code FeatureAgreement.refusalOf}, which also considers nodes that are down.
+     */
+    @Deprecated
+    public Failure.@Nullable InvalidArgument refusalOfLongIds() {
+        return refusalOfFeature(
+                Features.LONG_IDS,
+                "stream id must be at most %d bytes in length"
+                        .formatted(StreamId.MAX_SHORT_LENGTH_BYTES));
+    }
+
+    private Failure.@Nullable InvalidArgument refusalOfFeature(String feature, String limit) {
+        for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
+            Hello hello = peer.getValue().hello;
+            if (peer.getValue().isUp
+                    && isMember(peer.getKey())
+                    && !hello.knowledge().known().contains(feature)) {
+                return new Failure.InvalidArgument(
+                        "%s until node %d, which has version %s, is upgraded"
+                                .formatted(limit, peer.getKey(), hello.version()));
+            }
+        }
+        return null;
     }
 }

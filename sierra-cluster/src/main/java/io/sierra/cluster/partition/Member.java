@@ -7,4 +7,13 @@ package io.sierra.cluster.partition;
  * @param node configured index of the node, 0 to 1023
  * @param incarnation of the log: a random number, drawn when it was created
  */
-public record Member(int node, long incarnation) {}
+public record Member(int node, long incarnation) {
+
+    /**
+     * @deprecated Use {@link #incarnation}.
+     */
+    @Deprecated
+    public long life() {
+        return incarnation;
+    }
+}

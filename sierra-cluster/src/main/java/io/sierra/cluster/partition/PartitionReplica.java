@@ -1331,4 +1331,16 @@ public final class PartitionReplica {
             }
         }
     }
+
+    /**
+     * @deprecated Use {@link #setFullNodes}.
+     */
+    @Deprecated
+    public void onDiskFull(long nowMillis) {
+        if (role instanceof Leadership leading && nowMillis >= leading.nextHandOver) {
+            now = nowMillis;
+            postponeHandOver(leading);
+            handOver(nowMillis);
+        }
+    }
 }

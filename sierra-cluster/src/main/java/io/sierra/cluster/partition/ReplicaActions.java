@@ -12,7 +12,7 @@ public interface ReplicaActions {
      * Handles the leader's word that this disk has lost data (A8): all replicas on it have to go on
      * as new members, with what they have.
      */
-    void onForgotten();
+    default void onForgotten() {}
 
     /**
      * Handles the end of this replica's leadership. Clients that wait for an entry to be confirmed

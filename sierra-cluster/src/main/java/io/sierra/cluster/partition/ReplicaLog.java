@@ -50,16 +50,22 @@ public interface ReplicaLog {
     long termAt(long index);
 
     /** Like {@link #termAt}, but negative if the disk would have to be read for it. */
-    long knownTermAt(long index);
+    default long knownTermAt(long index) {
+        return termAt(index);
+    }
 
     /**
      * Whether {@link #entriesFrom} this index needs no long search. If it does, the log searches
      * meanwhile, and the replica is flushed afterwards.
      */
-    boolean isAtHand(long index);
+    default boolean isAtHand(long index) {
+        return true;
+    }
 
     /** The same for {@link #termAt}. */
-    boolean isTermAtHand(long index);
+    default boolean isTermAtHand(long index) {
+        return true;
+    }
 
     /**
      * Some entries from this index on, as many as fit into a message. None if they cannot be read.
@@ -76,7 +82,9 @@ public interface ReplicaLog {
     int write(long index, List<Entry> entries);
 
     /** Whether there is room for the entry that begins a leadership. */
-    boolean hasRoomToLead();
+    default boolean hasRoomToLead() {
+        return true;
+    }
 
     /** Appends the entry that begins a leadership; false if there is no room for it. */
     boolean writeStart(long term);

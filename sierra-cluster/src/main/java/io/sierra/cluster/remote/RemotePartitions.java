@@ -309,4 +309,35 @@ public final class RemotePartitions implements AutoCloseable {
         others.close();
         service.close();
     }
+
+    /**
+     * @deprecated Use the constructor with {@code erasures}. This one reports no erasures.
+     */
+    @Deprecated
+    public RemotePartitions(
+            Member self,
+            Partitioning partitioning,
+            PartitionTable table,
+            EventReader store,
+            IntFunction<@Nullable Failure> failures,
+            Sender sender,
+            Duration patience) {
+        this(
+                self,
+                partitioning,
+                table,
+                store,
+                failures,
+                _ -> EraseStatus.NOTHING,
+                sender,
+                patience);
+    }
+
+    /**
+     * @deprecated Compare the first byte of the message with {@link MessageKinds}.
+     */
+    @Deprecated
+    public static boolean isForThis(byte first) {
+        return first >= MessageKinds.METADATA && first <= MessageKinds.READ_ANSWER;
+    }
 }

@@ -1,5 +1,6 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.cluster.internal.LegacyAppends;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.transport.SendRound;
 import io.sierra.protocol.id.Partitioning;
@@ -679,5 +680,21 @@ public final class ReplicaAgent implements Runnable {
 
     private int partitionOf(AppendRequest request) {
         return partitioning.partitionOf(request.partitionKey());
+    }
+
+    /**
+     * @deprecated Use {@link #offer(AppendRequest)}.
+     */
+    @Deprecated
+    public @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
+        return offer(LegacyAppends.toCurrent(request));
+    }
+
+    /**
+     * @deprecated Use {@link #bootstrap}.
+     */
+    @Deprecated
+    public void found(int from) {
+        bootstrap(from);
     }
 }

@@ -56,4 +56,32 @@ public record ReplicaContext(
             long time) {
         return new Replica(partitionId, store, this, messages, answers, time);
     }
+
+    /**
+     * @deprecated Use the canonical constructor. With this one, a replica whose disk has lost data
+     *     does not rejoin.
+     */
+    @Deprecated
+    public ReplicaContext(
+            Member self,
+            PeerLinks links,
+            PartitionTable table,
+            IntConsumer onBatch,
+            InstantSource clock,
+            RandomGenerator random,
+            ReplicaLimits limits,
+            CopyLimits copyLimits,
+            Times times) {
+        this(
+                self,
+                links,
+                table,
+                onBatch,
+                /* onForgotten= */ _ -> {},
+                clock,
+                random,
+                limits,
+                copyLimits,
+                times);
+    }
 }

@@ -1,5 +1,7 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.internal.LegacyAppends;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.PartitionReplica;
 import io.sierra.protocol.id.Partitioning;
@@ -183,5 +185,37 @@ public final class Replicas {
 
     private ReplicaAgent agentOf(int partitionId) {
         return agentsByBucket.get(partitioning.bucketOf(partitionId));
+    }
+
+    /**
+     * @deprecated Use {@link #offer(AppendRequest)}.
+     */
+    @Deprecated
+    public @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
+        return offer(LegacyAppends.toCurrent(request));
+    }
+
+    /**
+     * @deprecated Use {@link #bootstrap}.
+     */
+    @Deprecated
+    public void found(int serveFrom) {
+        bootstrap(serveFrom);
+    }
+
+    /**
+     * @deprecated Use {@link #pause}.
+     */
+    @Deprecated
+    public void halt(Halt halt) {
+        pause(halt.pause);
+    }
+
+    /**
+     * @deprecated Compare the first byte of the message with {@link MessageKinds}.
+     */
+    @Deprecated
+    public static boolean isForReplicas(byte first) {
+        return first >= MessageKinds.PROBE && first <= MessageKinds.CAMPAIGN;
     }
 }

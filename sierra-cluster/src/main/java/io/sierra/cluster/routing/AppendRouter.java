@@ -1,5 +1,6 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.internal.LegacyAppends;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
@@ -296,5 +297,42 @@ public final class AppendRouter implements AutoCloseable {
             }
         }
         unseen.keySet().forEach(this::onSeen);
+    }
+
+    /**
+     * @deprecated Use {@link #offer(AppendRequest)}.
+     */
+    @Deprecated
+    public @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
+        return offer(LegacyAppends.toCurrent(request));
+    }
+
+    /**
+     * @deprecated Use the constructor with an {@link AppendGate}. This one lets every append pass.
+     */
+    @Deprecated
+    public AppendRouter(
+            Partitioning partitioning,
+            int ownNode,
+            Leaders leaders,
+            LocalAppends localAppends,
+            Sender sender,
+            Visibility visibility,
+            Duration patience,
+            LongSupplier nanoClock,
+            InstantSource clock,
+            Supplier<RandomGenerator> random) {
+        this(
+                partitioning,
+                ownNode,
+                leaders,
+                localAppends,
+                /* gate= */ (_, _, _) -> null,
+                sender,
+                visibility,
+                patience,
+                nanoClock,
+                clock,
+                random);
     }
 }

@@ -1,5 +1,6 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.internal.LegacyAppends;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import org.jspecify.annotations.Nullable;
@@ -15,4 +16,12 @@ public interface LocalAppends {
      *     refused, and the sink will not be told
      */
     @Nullable Failure offer(AppendRequest request);
+
+    /**
+     * @deprecated Use {@link #offer(AppendRequest)}.
+     */
+    @Deprecated
+    default @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
+        return offer(LegacyAppends.toCurrent(request));
+    }
 }

@@ -25,7 +25,15 @@ public interface PollListener {
      * @param next for each stream or partition of the command, by its index, the version or
      *     sequence to go on at; valid only during the call
      */
-    void onEnd(IntToLongFunction next);
+    default void onEnd(IntToLongFunction next) {
+        onEnd();
+    }
+
+    /**
+     * @deprecated Override {@link #onEnd(IntToLongFunction)}, which calls this method by default.
+     */
+    @Deprecated
+    default void onEnd() {}
 
     /** Called when the poll has failed; events that were taken before do not count. */
     void onFailure(Failure failure);

@@ -502,4 +502,24 @@ public final class Subscriptions implements AutoCloseable {
             }
         }
     }
+
+    /**
+     * @deprecated Use the constructor with a {@link Connectivity}.
+     */
+    @Deprecated
+    public Subscriptions(
+            Partitioning partitioning,
+            EventReader reader,
+            IntFunction<@Nullable Failure> outOfService,
+            int threadCount) {
+        this(partitioning, reader, outOfService, () -> Connectivity.ALONE, threadCount);
+    }
+
+    /**
+     * @deprecated Use {@link #open(Poll, EventFilter, boolean, PollListener)}.
+     */
+    @Deprecated
+    public LongPoll open(Poll command, EventFilter filter, PollListener listener) {
+        return open(command, filter, /* tellsNext= */ false, listener);
+    }
 }

@@ -23,7 +23,15 @@ public interface PeerTransport extends AutoCloseable {
         void onMessage(int node, long incarnation, byte[] message);
 
         /** Called when a node may have gone. Comes soon, and is wrong now and then. */
-        void onSuspected(int node);
+        default void onSuspected(int node) {
+            onDoubt(node);
+        }
+
+        /**
+         * @deprecated Override {@link #onSuspected}, which calls this method by default.
+         */
+        @Deprecated
+        default void onDoubt(int node) {}
 
         /** Called when a node seems to have gone. A hint: it may be alive. */
         void onGone(int node, long incarnation);
