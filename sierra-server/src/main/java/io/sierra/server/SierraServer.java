@@ -138,4 +138,13 @@ public final class SierraServer implements AutoCloseable {
         streamGroups.close();
         groups.close();
     }
+
+    /**
+     * @deprecated Exists for the deprecated {@code start} methods of {@link ClientListener}. Use
+     *     the methods of this class.
+     */
+    @Deprecated
+    public ClientListener listener() {
+        return listener;
+    }
 }

@@ -3,6 +3,7 @@ package io.sierra.server;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -122,9 +123,15 @@ final class ArchitectureTest {
                                             "io.sierra.storage..")
                                     .or(belongToAnyOf(Thread.class, System.class, Random.class)));
 
+    /** Deprecated overloads in {@code server.access} take the deprecated command table. */
     @ArchTest
     static final ArchRule cycles =
-            slices().matching("io.sierra.(*).(*)..").should().beFreeOfCycles();
+            slices().matching("io.sierra.(*).(*)..")
+                    .should()
+                    .beFreeOfCycles()
+                    .ignoreDependency(
+                            resideInAPackage("io.sierra.server.access"),
+                            name("io.sierra.server.command.CommandTable"));
 
     /** Connections hand requests on and know no single command. */
     @ArchTest

@@ -204,4 +204,14 @@ public final class Access implements AutoCloseable {
                 && stream.equals(OwnStreams.RETENTION)
                 && node.features().contains(Features.EXPIRED);
     }
+
+    /**
+     * @deprecated Use {@link #open(Node, AccessOptions, CommandTable)}.
+     */
+    @Deprecated
+    public static Access open(
+            Node node, AccessOptions options, io.sierra.server.command.CommandTable table)
+            throws IOException {
+        return open(node, options, table.unwrap());
+    }
 }

@@ -60,4 +60,12 @@ public final class CommandCatalog {
     public @Nullable Set<String> inCategory(String category) {
         return named("@" + category);
     }
+
+    /**
+     * @deprecated Use {@link #CommandCatalog(CommandTable)}.
+     */
+    @Deprecated
+    public CommandCatalog(io.sierra.server.command.CommandTable table) {
+        this(table.unwrap());
+    }
 }

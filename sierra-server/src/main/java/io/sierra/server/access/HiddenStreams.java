@@ -52,4 +52,12 @@ public final class HiddenStreams {
     private static StreamId standIn(StreamId stream) {
         return StreamId.of(KeyedHash.of(stream.utf8()));
     }
+
+    /**
+     * @deprecated Use the overload for the type of the command.
+     */
+    @Deprecated
+    public Command seenBy(User user, Command command) {
+        return command instanceof Poll poll ? seenBy(user, poll) : command;
+    }
 }

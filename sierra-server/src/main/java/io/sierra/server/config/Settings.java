@@ -1,8 +1,10 @@
 package io.sierra.server.config;
 
-import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.agent.BucketAgents;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -103,6 +105,14 @@ public record Settings(
         public Admin {
             names = Set.copyOf(names);
         }
+
+        /**
+         * @deprecated Use the canonical constructor, with no names.
+         */
+        @Deprecated
+        public Admin(@Nullable HostAndPort address, boolean isChosen) {
+            this(address, isChosen, Set.of());
+        }
     }
 
     /**
@@ -201,7 +211,15 @@ public record Settings(
         /** Lines of text: one for the message, and more for a stack trace. */
         TEXT,
         /** A JSON object in one line. */
-        JSON
+        JSON;
+
+        /**
+         * @deprecated Use {@link #name} in lower case.
+         */
+        @Deprecated
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
     }
 
     /**
@@ -212,7 +230,17 @@ public record Settings(
      *     never
      */
     public record Network(
-            HostAndPort clientAddress, DefaultProtocol defaultProtocol, int keepaliveSeconds) {}
+            HostAndPort clientAddress, DefaultProtocol defaultProtocol, int keepaliveSeconds) {
+
+        /**
+         * @deprecated Use the canonical constructor. This one sets the keepalive time to 300
+         *     seconds.
+         */
+        @Deprecated
+        public Network(HostAndPort clientAddress, DefaultProtocol defaultProtocol) {
+            this(clientAddress, defaultProtocol, /* keepaliveSeconds= */ 300);
+        }
+    }
 
     /** Protocol of a connection before its HELLO. */
     public enum DefaultProtocol {
@@ -239,7 +267,16 @@ public record Settings(
      * @param isChosen whether somebody has asked for this number; if not, an empty node takes that
      *     of its cluster
      */
-    public record Partition(int count, boolean isChosen) {}
+    public record Partition(int count, boolean isChosen) {
+
+        /**
+         * @deprecated Use the canonical constructor.
+         */
+        @Deprecated
+        public Partition(int count) {
+            this(count, /* isChosen= */ true);
+        }
+    }
 
     /**
      * Erasing of events.
@@ -275,7 +312,16 @@ public record Settings(
      *
      * @param isChosen as that of {@link Partition}
      */
-    public record Segment(long sizeBytes, boolean isChosen) {}
+    public record Segment(long sizeBytes, boolean isChosen) {
+
+        /**
+         * @deprecated Use the canonical constructor.
+         */
+        @Deprecated
+        public Segment(long sizeBytes) {
+            this(sizeBytes, /* isChosen= */ true);
+        }
+    }
 
     /**
      * Commands that SLOWLOG keeps.
@@ -301,9 +347,19 @@ public record Settings(
     /**
      * Times at which data is forced to the disk.
      *
-     * @param intervalMillis time between two syncs with {@link SyncPolicy#INTERVAL}
+     * @param intervalMillis time between two syncs with {@link
+     *     io.sierra.storage.SyncPolicy#INTERVAL}
      */
-    public record Sync(SyncPolicy policy, int intervalMillis) {}
+    public record Sync(io.sierra.storage.SyncPolicy policy, int intervalMillis) {
+
+        /**
+         * @deprecated Use the canonical constructor.
+         */
+        @Deprecated
+        public Sync(SyncPolicy policy, int intervalMillis) {
+            this(io.sierra.storage.SyncPolicy.valueOf(policy.name()), intervalMillis);
+        }
+    }
 
     /**
      * Numbers of threads.
@@ -311,7 +367,16 @@ public record Settings(
      * @param subscribe readers of the log for subscriptions, EREAD and EPREAD
      * @param write bucket writers; divides the number of buckets
      */
-    public record Threads(int eventLoops, int read, int subscribe, int write) {}
+    public record Threads(int eventLoops, int read, int subscribe, int write) {
+
+        /**
+         * @deprecated Use {@link BucketAgents#sharing}.
+         */
+        @Deprecated
+        public static int sharing(int buckets, int limit) {
+            return BucketAgents.sharing(buckets, limit);
+        }
+    }
 
     /**
      * Entrance for clients by TLS.
@@ -329,4 +394,149 @@ public record Settings(
             @Nullable Path key,
             @Nullable Path passwordFile,
             @Nullable Path clientAuthorities) {}
+
+    /**
+     * @deprecated Use the canonical constructor. This one sets the group member timeout to 45
+     *     seconds.
+     */
+    @Deprecated
+    public Settings(
+            Path directory,
+            Access access,
+            Admin admin,
+            Append append,
+            Bucket bucket,
+            Cache cache,
+            @Nullable Cluster cluster,
+            Erase erase,
+            Limits limits,
+            LogFormat logFormat,
+            Network network,
+            Partition partition,
+            Scrub scrub,
+            Segment segment,
+            SlowLog slowLog,
+            Stream stream,
+            Sync sync,
+            Threads threads,
+            @Nullable Tls tls) {
+        this(
+                directory,
+                access,
+                admin,
+                append,
+                bucket,
+                cache,
+                cluster,
+                erase,
+                new Group(/* memberTimeoutMillis= */ 45_000),
+                limits,
+                logFormat,
+                network,
+                partition,
+                scrub,
+                segment,
+                slowLog,
+                stream,
+                sync,
+                threads,
+                tls);
+    }
+
+    /**
+     * @deprecated Use the canonical constructor. This one also sets the default erase delay.
+     */
+    @Deprecated
+    public Settings(
+            Path directory,
+            Access access,
+            Admin admin,
+            Append append,
+            Bucket bucket,
+            Cache cache,
+            @Nullable Cluster cluster,
+            Limits limits,
+            LogFormat logFormat,
+            Network network,
+            Partition partition,
+            Scrub scrub,
+            Segment segment,
+            SlowLog slowLog,
+            Stream stream,
+            Sync sync,
+            Threads threads,
+            @Nullable Tls tls) {
+        this(
+                directory,
+                access,
+                admin,
+                append,
+                bucket,
+                cache,
+                cluster,
+                new Erase((int) StoreOptions.DEFAULT_ERASE_DELAY_MILLIS),
+                limits,
+                logFormat,
+                network,
+                partition,
+                scrub,
+                segment,
+                slowLog,
+                stream,
+                sync,
+                threads,
+                tls);
+    }
+
+    /**
+     * @deprecated Use the canonical constructor. This one describes a single node without a
+     *     password, protected mode, an admin port or TLS.
+     */
+    @Deprecated
+    public Settings(
+            Path directory,
+            Append append,
+            Bucket bucket,
+            Cache cache,
+            Limits limits,
+            Network network,
+            Partition partition,
+            Scrub scrub,
+            Segment segment,
+            Sync sync,
+            Threads threads) {
+        this(
+                directory,
+                new Access(/* password= */ null, /* usersFile= */ null, /* isProtected= */ false),
+                new Admin(/* address= */ null, /* isChosen= */ false),
+                append,
+                bucket,
+                cache,
+                /* cluster= */ null,
+                limits,
+                LogFormat.TEXT,
+                network,
+                partition,
+                scrub,
+                segment,
+                new SlowLog(/* slowerThanMicros= */ 100_000, /* maxLength= */ 128),
+                new Stream(Set.of()),
+                sync,
+                threads,
+                /* tls= */ null);
+    }
+
+    /**
+     * @deprecated Use {@link io.sierra.storage.SyncPolicy}.
+     */
+    @Deprecated
+    public enum SyncPolicy {
+        ALWAYS,
+        INTERVAL,
+        OS;
+
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
 }

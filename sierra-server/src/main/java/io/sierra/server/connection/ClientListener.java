@@ -16,7 +16,9 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.sierra.cluster.Node;
+import io.sierra.server.SierraServer;
 import io.sierra.server.access.Access;
+import io.sierra.server.access.AccessOptions;
 import io.sierra.server.info.ServerMetrics;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -50,6 +52,9 @@ public final class ClientListener implements AutoCloseable {
     private final @Nullable TlsEntrance tls;
     private final @Nullable Channel listeningToTls;
     private final ScheduledFuture<?> seconds;
+
+    /** The server that a deprecated {@code start} method created; closed with this listener. */
+    private @Nullable SierraServer ownedServer;
 
     private ClientListener(FrontEnd frontEnd, @Nullable TlsEntrance tls) throws IOException {
         this.frontEnd = frontEnd;
@@ -152,6 +157,12 @@ public final class ClientListener implements AutoCloseable {
      */
     @Override
     public void close() {
+        SierraServer server = ownedServer;
+        if (server != null) {
+            ownedServer = null;
+            server.close(); // calls this method again
+            return;
+        }
         listening.close().awaitUninterruptibly();
         if (tls != null && listeningToTls != null) {
             listeningToTls.close().awaitUninterruptibly();
@@ -246,5 +257,30 @@ public final class ClientListener implements AutoCloseable {
         frontEnd.readers().close();
         frontEnd.memory().close();
         eventLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+    }
+
+    /**
+     * @deprecated Use {@link SierraServer#start(Node, FrontEndOptions)}.
+     */
+    @Deprecated
+    public static ClientListener start(Node node, FrontEndOptions options) throws IOException {
+        return start(node, options, AccessOptions.OPEN, /* tls= */ null);
+    }
+
+    /**
+     * @deprecated Use {@link SierraServer#start(Node, FrontEndOptions, AccessOptions,
+     *     TlsEntrance)}.
+     */
+    @Deprecated
+    public static ClientListener start(
+            Node node,
+            FrontEndOptions options,
+            AccessOptions accessOptions,
+            @Nullable TlsEntrance tls)
+            throws IOException {
+        SierraServer server = SierraServer.start(node, options, accessOptions, tls);
+        ClientListener listener = server.listener();
+        listener.ownedServer = server;
+        return listener;
     }
 }

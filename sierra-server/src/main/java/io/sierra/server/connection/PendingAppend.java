@@ -153,4 +153,20 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         }
         return length;
     }
+
+    /**
+     * @deprecated Use {@link #reportsIdConflictLast}.
+     */
+    @Deprecated
+    public final boolean judgesIdsLast() {
+        return reportsIdConflictLast;
+    }
+
+    /**
+     * @deprecated Use {@link #partitionKey}, {@link #events} and {@link #checks}.
+     */
+    @Deprecated
+    public final Command.Write command() {
+        return command;
+    }
 }

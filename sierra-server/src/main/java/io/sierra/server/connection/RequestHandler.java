@@ -24,7 +24,9 @@ public interface RequestHandler {
     boolean keepsRequest();
 
     /** Whether another thread works on such a request, which may have an effect by now. */
-    boolean isWorking();
+    default boolean isWorking() {
+        return false;
+    }
 
     /** Forgets such a request; returns whether there was one. */
     boolean dropRequest();

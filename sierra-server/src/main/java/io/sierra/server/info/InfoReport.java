@@ -17,6 +17,7 @@ public final class InfoReport {
     private static final String KEYSPACE = "Keyspace";
 
     private final List<Section> sections = new ArrayList<>();
+    private final Node node;
     private final StreamCount streams;
     private final StoreInfo store;
     private final RecentTraffic recent;
@@ -24,6 +25,7 @@ public final class InfoReport {
 
     /** A report about a server with these facts and counts over this node. */
     public InfoReport(ServerFacts facts, ServerMetrics metrics, Node node) {
+        this.node = node;
         RuntimeInfo runtime = new RuntimeInfo(facts);
         TrafficInfo traffic = new TrafficInfo(facts, metrics, node);
         streams = new StreamCount(node.partitioning(), node.reader());
@@ -135,5 +137,13 @@ public final class InfoReport {
                     || names.stream().anyMatch(EVERYTHING::contains)
                     || (byDefault && names.contains(DEFAULT));
         }
+    }
+
+    /**
+     * @deprecated Add up the watermarks of {@link Node#status}.
+     */
+    @Deprecated
+    public long events() {
+        return node.status().watermarks().stream().mapToLong(Long::longValue).sum();
     }
 }

@@ -173,4 +173,13 @@ public record NextRestart(Answer answer, String reason) {
     String inWords() {
         return answer.word + (reason.isEmpty() ? "" : ", " + reason);
     }
+
+    /**
+     * @deprecated Use the overload with contacts, and pass {@link Contact#plain}.
+     */
+    @Deprecated
+    public static NextRestart of(
+            List<ClusterStatus> before, List<ClusterStatus> now, Set<Integer> unwritable) {
+        return of(before, now, unwritable, Contact::plain);
+    }
 }

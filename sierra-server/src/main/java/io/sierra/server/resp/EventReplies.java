@@ -61,7 +61,7 @@ public final class EventReplies {
     }
 
     /** Answers EAPPEND: a map of 6. */
-    static void appended(Appended result, RespWriter writer) {
+    public static void appended(Appended result, RespWriter writer) {
         appended(result, /* moreKeys= */ 0, writer);
     }
 
@@ -79,7 +79,7 @@ public final class EventReplies {
     }
 
     /** Answers EMAPPEND: a map of 5, the last of which is an array of maps of 4. */
-    static void appendedMany(Appended result, RespWriter writer) {
+    public static void appendedMany(Appended result, RespWriter writer) {
         appendedMany(result, /* moreKeys= */ 0, writer);
     }
 
@@ -221,5 +221,13 @@ public final class EventReplies {
         writer.uuid(
                 result.partitionKey().mostSignificantBits(),
                 result.partitionKey().leastSignificantBits());
+    }
+
+    /**
+     * @deprecated Use the overload with a leader, and pass {@link #NO_LEADER}.
+     */
+    @Deprecated
+    public static void answer(Command.Write command, Appended result, RespWriter writer) {
+        answer(command, result, NO_LEADER, writer);
     }
 }

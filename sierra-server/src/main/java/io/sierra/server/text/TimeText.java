@@ -84,4 +84,12 @@ public final class TimeText {
     public static String outOfRange(String given) {
         return "must be between 1970 and 2262, not " + given;
     }
+
+    /**
+     * @deprecated Use {@link #millisOf}, which also accepts dates.
+     */
+    @Deprecated
+    public static long millisOfTimeOrDate(String text) {
+        return millisOf(text);
+    }
 }

@@ -57,7 +57,7 @@ public final class Progress {
     }
 
     /** Progress on the user's terminal, if there is one. */
-    static Progress on(PrintWriter err, Unit unit) {
+    public static Progress on(PrintWriter err, Unit unit) {
         return new Progress(err, unit, Terminal::isStandardError, System::nanoTime);
     }
 
@@ -65,7 +65,7 @@ public final class Progress {
      * Progress of a command that prints all the time. If its output is on the terminal, that shows
      * the progress, and nothing is drawn between its lines.
      */
-    static Progress besideOutput(PrintWriter err, Unit unit) {
+    public static Progress besideOutput(PrintWriter err, Unit unit) {
         return new Progress(
                 err,
                 unit,
@@ -145,5 +145,13 @@ public final class Progress {
                 left.toHours(),
                 left.toMinutesPart(),
                 left.toSecondsPart());
+    }
+
+    /**
+     * @deprecated Use {@link #Progress(PrintWriter, Unit, BooleanSupplier, LongSupplier)}.
+     */
+    @Deprecated
+    public Progress(PrintWriter out, Unit unit, boolean terminal, LongSupplier nanoClock) {
+        this(out, unit, () -> terminal, nanoClock);
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.server.commands.server;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.CommandEntry;
 import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.internal.CommandReplies;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.sierra.server.commands.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.commands.internal.CommandReplies;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;

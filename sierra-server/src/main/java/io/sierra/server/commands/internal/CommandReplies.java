@@ -1,4 +1,4 @@
-package io.sierra.server.commands.server;
+package io.sierra.server.commands.internal;
 
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.spec.ArgumentSpec;
@@ -12,7 +12,7 @@ import java.util.Objects;
  * Replies to {@code COMMAND} and its subcommands. The kinds of strings matter: redis-cli asserts
  * that keys and texts are bulk strings and that flags are simple ones, and aborts otherwise.
  */
-final class CommandReplies {
+public final class CommandReplies {
     private static final String SINCE = "0.1.0";
 
     private final CommandTable table;

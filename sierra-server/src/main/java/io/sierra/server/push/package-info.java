@@ -1,0 +1,5 @@
+/** Deprecated forwarders to {@link io.sierra.server.commands.push}. */
+@NullMarked
+package io.sierra.server.push;
+
+import org.jspecify.annotations.NullMarked;
