@@ -1,0 +1,8 @@
+/**
+ * Compares the compiled classes of the published modules with their signature files. Start with
+ * {@code ApiCheck}; the rules are in {@code Compatibility}.
+ */
+@NullMarked
+package io.sierra.apicheck;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,109 @@
+package io.sierra.apicheck;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ApiCheckTest {
+    private static final String ACCEPTED =
+            """
+            Reason: It cannot be forwarded.
+            Replacement: None.
+              p.Api: public abstract void m()
+            """;
+
+    private Project project;
+
+    @BeforeEach
+    void createProject(@TempDir Path root) throws IOException {
+        project = new Project(root);
+    }
+
+    @Test
+    void newPublicType_failsUntilItIsListed() throws IOException {
+        project.compile("");
+
+        assertThat(project.check()).contains("not listed", "-Pupdate-api", "\n  p.Api\n");
+        assertThat(project.signatures()).isEmpty();
+        assertThat(project.update()).isEmpty();
+        assertThat(project.check()).isEmpty();
+    }
+
+    @Test
+    void newPublicMember_failsUntilItIsListed() throws IOException {
+        release("");
+        project.compile("default void m() {}");
+
+        assertThat(project.check()).contains("not listed", "p.Api: public void m()");
+    }
+
+    @Test
+    void internalPackage_isNotListed() throws IOException {
+        project.compileFile("package p.internal.deep; public class Api { public void m() {} }");
+
+        assertThat(project.check()).isEmpty();
+    }
+
+    @Test
+    void update_writesReadableSignatures() throws IOException {
+        release("<X> List<X> m(X x) throws IOException;");
+
+        assertThat(project.signatures())
+                .endsWith(
+                        """
+                        p.Api
+                          is interface
+                          extensible
+                          requires java.util.List m(java.lang.Object)
+                          public abstract java.util.List m(java.lang.Object) \
+                        as <M1> java.util.List<M1> m(M1) throws java.io.IOException
+                        """);
+    }
+
+    @Test
+    void update_keepsTheLinesOfRemovedApi() throws IOException {
+        release("void m(); class A {}");
+        String before = project.signatures();
+        project.compile("");
+
+        assertThat(project.update()).contains("p.Api$A: removed", "accepted-breaks.txt");
+        assertThat(project.signatures()).isEqualTo(before);
+    }
+
+    @Test
+    void acceptedBreak_hidesOnlyThatBreak() throws IOException {
+        release("void m(); void n();");
+        project.accept(ACCEPTED);
+
+        project.compile("void n();");
+        assertThat(project.check()).isEmpty();
+        project.compile("");
+        assertThat(project.check()).contains("void n()").doesNotContain("void m()");
+    }
+
+    @Test
+    void acceptedBreakThatNoLongerExists_fails() throws IOException {
+        release("void m();");
+        project.accept(ACCEPTED);
+
+        assertThat(project.check()).contains("match no break", "p.Api: public abstract void m()");
+    }
+
+    @Test
+    void acceptedBreakWithoutReason_fails() throws IOException {
+        release("");
+        project.accept(ACCEPTED + "\n  p.Other: removed\n");
+
+        assertThatThrownBy(project::check).hasMessageContainingAll("Reason:", "p.Other: removed");
+    }
+
+    private void release(String types) throws IOException {
+        project.compile(types);
+        assertThat(project.update()).isEmpty();
+    }
+}
