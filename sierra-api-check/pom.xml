@@ -16,7 +16,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <api.mode>check</api.mode>
-    <api.phase>verify</api.phase>
+    <api.phase>pre-integration-test</api.phase>
   </properties>
 
   <!-- These and their dependencies are the published modules, which must be compiled before the check. -->
@@ -44,6 +44,10 @@
       <artifactId>sierra-spring-boot-starter</artifactId>
       <version>${project.version}</version>
       <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-test-support</artifactId>
     </dependency>
   </dependencies>
 
@@ -90,6 +94,53 @@
         <api.mode>update</api.mode>
         <api.phase>compile</api.phase>
       </properties>
+    </profile>
+    <profile>
+      <id>coverage</id>
+      <!-- The report covers only direct dependencies. -->
+      <dependencies>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-protocol</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-client</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-storage</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-cluster</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>report</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>report-aggregate</goal>
+                </goals>
+                <configuration>
+                  <title>SierraDB</title>
+                  <outputDirectory>${project.basedir}/../target/coverage</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>
