@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
@@ -16,7 +15,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -33,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Erased events leave the files of all nodes. */
 @SystemTest
-
 final class ErasingClusterTest {
     private static final int NODES = 3;
     private static final StreamId CUSTOMER = StreamId.of("客户-9");

@@ -3,7 +3,6 @@ package io.sierra.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
@@ -12,7 +11,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.ExpiryOrders;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

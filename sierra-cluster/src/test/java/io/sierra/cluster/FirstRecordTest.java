@@ -2,7 +2,6 @@ package io.sierra.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -11,7 +10,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The first record that older releases cannot read, in a cluster of three nodes. */
 @SystemTest
-
 final class FirstRecordTest {
     private static final int NODES = 3;
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.cluster.subscription.Subscriber;
@@ -18,7 +17,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.read.EventView;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

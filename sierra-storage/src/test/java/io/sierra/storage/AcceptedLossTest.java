@@ -2,7 +2,6 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -31,6 +30,7 @@ import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Scaled;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -3,7 +3,6 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupListener;
@@ -23,6 +22,7 @@ import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

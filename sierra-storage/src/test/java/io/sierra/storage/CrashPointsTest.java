@@ -4,7 +4,6 @@ import static io.sierra.storage.StoreOnDisk.event;
 import static io.sierra.storage.StoreOnDisk.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -15,6 +14,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -3,7 +3,6 @@ package io.sierra.storage;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
@@ -33,8 +32,7 @@ import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;

@@ -2,7 +2,6 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.storage.check.CheckListener;
 import io.sierra.storage.check.Finding;
@@ -15,6 +14,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.stats.StatsReader;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

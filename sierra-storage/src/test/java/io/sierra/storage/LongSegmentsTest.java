@@ -3,7 +3,6 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -21,9 +20,7 @@ import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.stats.StatsReader;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +40,6 @@ import org.junit.jupiter.api.Test;
 
 /** Segments that are indexed in parts, through kills, damage and a full disk. */
 @SystemTest
-
 final class LongSegmentsTest {
     private static final int PART_EVENTS = 10;
     private static final int PARTS = 8;

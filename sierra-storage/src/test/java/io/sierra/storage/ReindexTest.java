@@ -2,13 +2,11 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;

@@ -5,7 +5,6 @@ import static io.sierra.storage.StoreOnDisk.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -14,6 +13,7 @@ import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.io.Pause;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

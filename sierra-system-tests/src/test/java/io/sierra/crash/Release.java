@@ -1,9 +1,9 @@
 package io.sierra.crash;
 
-import java.nio.file.StandardCopyOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 
 /** The program of an older commit, built once and kept in the user's cache. */
 final class Release {

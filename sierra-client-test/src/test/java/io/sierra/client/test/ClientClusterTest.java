@@ -2,14 +2,13 @@ package io.sierra.client.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.client.Appended;
 import io.sierra.client.SierraClient;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The client and three nodes, to each of which it sends what that node leads. */
 @SystemTest
-
 class ClientClusterTest {
     private static final int NODES = 3;
     private static final int STREAMS = 20;

@@ -3,7 +3,6 @@ package io.sierra.client.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.client.Appended;
 import io.sierra.client.OutcomeUnknownException;
 import io.sierra.client.Recorded;
@@ -18,7 +17,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.Gate;
 import io.sierra.server.testing.RealServer;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetAddress;
@@ -39,7 +38,6 @@ import org.junit.jupiter.api.Test;
 
 /** The client with nodes that are absent, silent, or fail in the middle of a call. */
 @SystemTest
-
 class ClientFaultsTest {
     private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
     private static final Duration MOMENT = Duration.ofMillis(300);

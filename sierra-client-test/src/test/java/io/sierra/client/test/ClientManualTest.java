@@ -4,7 +4,6 @@ import static java.math.BigDecimal.ZERO;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -31,6 +30,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;

@@ -3,7 +3,6 @@ package io.sierra.client.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.client.Appended;
 import io.sierra.client.RefusedException;
 import io.sierra.client.SierraClient;
@@ -20,7 +19,7 @@ import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Connections by TLS, and what is said if they cannot be trusted. */
 @SystemTest
-
 class ClientTlsTest {
     private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
 

@@ -2,13 +2,12 @@ package io.sierra.client.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.SierraClient;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +29,8 @@ class Java17Test {
     @Test
     void programOnJava17_usesClientAndFixtures() throws Exception {
         Optional<Path> java = findJava17();
-        Assumptions.assumeTrue(java.isPresent(), "SKIPPED: the client on Java 17: no JDK 17 is installed");
+        Assumptions.assumeTrue(
+                java.isPresent(), "SKIPPED: the client on Java 17: no JDK 17 is installed");
         Process program =
                 new ProcessBuilder(
                                 java.orElseThrow().toString(),

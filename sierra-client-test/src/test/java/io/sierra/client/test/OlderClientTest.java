@@ -107,7 +107,8 @@ class OlderClientTest {
         } catch (IOException _) {
             isThere = false;
         }
-        Assumptions.assumeTrue(isThere, "SKIPPED: the client of " + RELEASE + ": git or its history is missing");
+        Assumptions.assumeTrue(
+                isThere, "SKIPPED: the client of " + RELEASE + ": git or its history is missing");
         return archive;
     }
 }

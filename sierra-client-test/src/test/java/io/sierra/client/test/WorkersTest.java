@@ -3,7 +3,6 @@ package io.sierra.client.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.client.Appended;
 import io.sierra.client.EventTypes;
 import io.sierra.client.RawEvent;
@@ -21,6 +20,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

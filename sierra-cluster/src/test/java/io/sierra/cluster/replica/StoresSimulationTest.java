@@ -2,12 +2,12 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.storage.SimulationRun;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Scaled;
 import io.sierra.testing.Seeds;
+import io.sierra.testing.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

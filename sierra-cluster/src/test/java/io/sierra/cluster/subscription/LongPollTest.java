@@ -2,7 +2,6 @@ package io.sierra.cluster.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.Scaled;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command.PartitionSelector;
@@ -24,6 +23,7 @@ import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -3,9 +3,9 @@ package io.sierra.cluster.subscription;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Polling;
 import io.sierra.testing.Scaled;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,13 +112,13 @@ final class SerialTaskTest {
                 task.ask();
                 long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
                 for (int polls = 0; task.seen < 2 * n; polls++) {
-assertThat(System.nanoTime()).as("lost signal %d", n).isLessThan(deadline);
-if (polls < 100) {
-Thread.onSpinWait();
-} else {
-Polling.pause(); // the executor's thread may be waiting for this processor
-}
-}
+                    assertThat(System.nanoTime()).as("lost signal %d", n).isLessThan(deadline);
+                    if (polls < 100) {
+                        Thread.onSpinWait();
+                    } else {
+                        Polling.pause(); // the executor's thread may be waiting for this processor
+                    }
+                }
             }
         }
     }

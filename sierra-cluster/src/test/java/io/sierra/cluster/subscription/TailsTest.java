@@ -2,13 +2,13 @@ package io.sierra.cluster.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.Scaled;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
 import io.sierra.testing.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;

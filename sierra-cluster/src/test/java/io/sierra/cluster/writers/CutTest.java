@@ -2,7 +2,6 @@ package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.cluster.ConsistentSnapshot;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
@@ -11,6 +10,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.MetaFile;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

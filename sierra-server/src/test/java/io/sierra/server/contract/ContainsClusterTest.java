@@ -4,11 +4,10 @@ import static io.sierra.server.contract.Searches.STREAM;
 import static io.sierra.server.contract.Searches.TAG;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** CONTAINS at the node that has a partition and at one that has to ask for it. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
-
 class ContainsClusterTest {
     private static final int NODES = 2;
 

@@ -2,11 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** EERASE, ETRIM and changes of users at one node, and clients at the others. */
 @SystemTest
-
 class EraseClusterTest {
     private static final int NODES = 3;
     private static final int ROUNDS = 30;

@@ -2,11 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Groups with members on several nodes, which stop and come back. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
-
 class GroupClusterTest {
     private static final int PARTITIONS = 8;
 

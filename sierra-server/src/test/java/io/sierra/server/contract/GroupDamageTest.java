@@ -3,12 +3,12 @@ package io.sierra.server.contract;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,13 +2,13 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Polling;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;

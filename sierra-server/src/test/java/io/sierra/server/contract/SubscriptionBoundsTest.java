@@ -2,11 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 /** Subscribers that do not read cost only their positions, and others nothing. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
-
 class SubscriptionBoundsTest {
     private static final int EVENTS = 300_000;
     private static final int TRANSACTION = 100;

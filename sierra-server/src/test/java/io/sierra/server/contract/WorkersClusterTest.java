@@ -2,11 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.Reply;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Groups of workers on three nodes. */
 @SystemTest
-
 final class WorkersClusterTest {
     private static final int ENTRIES = 300;
 

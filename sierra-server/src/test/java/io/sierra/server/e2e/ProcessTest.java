@@ -2,16 +2,14 @@ package io.sierra.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Start and stop of the program, and its output. */
 @SystemTest
-
 class ProcessTest {
     private static final String TIME = "\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{3}Z ";
 

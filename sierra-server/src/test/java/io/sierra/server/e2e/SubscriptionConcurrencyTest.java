@@ -2,13 +2,12 @@ package io.sierra.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.server.e2e.KnownLog.Event;
 import io.sierra.server.testing.Leaks;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
-
 class SubscriptionConcurrencyTest {
     private static final int APPENDERS = 2;
     private static final int FOLLOWERS = 5;

@@ -4,7 +4,6 @@ import static io.sierra.server.testing.TestIdentity.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.sierra.testing.SystemTest;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
@@ -19,7 +18,7 @@ import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,7 +47,6 @@ import redis.clients.jedis.commands.ProtocolCommand;
 @SuppressWarnings("deprecation") // sendCommand: what programs for every version of Jedis call
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
-
 class TlsTest {
     private static final int PIPELINE = 1000;
 

@@ -3,10 +3,9 @@ package io.sierra.server.retention;
 import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.cluster.Node;
 import io.sierra.server.testing.RealCluster;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Rules on three nodes. */
 @SystemTest
-
 class RetainClusterTest {
     private static final int NODES = 3;
     private static final int STREAMS = 12;

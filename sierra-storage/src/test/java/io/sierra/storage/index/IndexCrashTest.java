@@ -2,9 +2,9 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.Random;
 import java.util.function.UnaryOperator;

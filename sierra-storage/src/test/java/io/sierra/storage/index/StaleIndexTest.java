@@ -2,13 +2,13 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.io.Scratch;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

@@ -2,13 +2,12 @@ package io.sierra.server.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands on events, against nodes that are one store. */
 @SystemTest
-
 final class ClusterToolsTest {
     private static final int STREAMS = 30;
 

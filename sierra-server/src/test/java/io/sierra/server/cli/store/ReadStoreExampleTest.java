@@ -2,7 +2,6 @@ package io.sierra.server.cli.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.SystemTest;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sierra.protocol.event.NewEvent;
@@ -12,7 +11,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.Programs;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.read.EventView;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -36,7 +35,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * store has written.
  */
 @SystemTest
-
 final class ReadStoreExampleTest {
     private static final Path SCRIPT = Path.of("..", "docs", "examples", "read_store.py");
     private static final ObjectMapper JSON = new ObjectMapper();
