@@ -254,7 +254,7 @@
                   <goal>test-compile</goal>
                 </goals>
                 <configuration>
-                  <!-- Only a system test uses the Kotlin sources. -->
+                  <!-- Only system tests use the Kotlin sources. -->
                   <skip>${tests.system.excluded}</skip>
                   <sourceDirs>
                     <sourceDir>src/test/kotlin</sourceDir>

@@ -17,10 +17,12 @@ run_maven() {
   exec "$program" "$@"
 }
 
-# Not with `clean`, which deletes the compiled builder, and not with goals that publish artifacts.
+# Not with `clean`, which deletes the compiled builder, with goals that publish artifacts, or if the
+# caller chooses a builder or a number of threads.
 wants_overlapping_builder() {
   case " $* " in
     *" clean "* | *" install "* | *" deploy "* | *" -b"* | *" --builder"* | *maven.ext.class.path*) return 1 ;;
+    *" -T"* | *" --threads"*) return 1 ;;
     *" verify "*) return 0 ;;
     *) return 1 ;;
   esac

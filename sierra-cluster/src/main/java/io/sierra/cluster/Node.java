@@ -36,7 +36,7 @@ public interface Node extends AutoCloseable {
 
     /**
      * Hands an append to its partition. Never blocks. An implementation must override this method;
-     * the default serves those that override the deprecated overload instead.
+     * the default delegates to the deprecated overload, for implementations written against 0.1.0.
      *
      * @return null if the request was accepted and its sink will be told; otherwise why it was
      *     refused, and the sink will not be told

@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import io.sierra.client.CommandHandler;
 import io.sierra.client.Recorded;
 import io.sierra.client.TypedEvents;
+import io.sierra.testing.SystemTest;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -159,6 +160,7 @@ class MistakesTest extends StarterTest {
 
     @ParameterizedTest
     @MethodSource("mistakes")
+    @SystemTest
     void mistake_isExplained(Class<?> bean, String problem, String action) {
         assertExplained(application.withUserConfiguration(Proxies.class, bean), problem, action);
     }

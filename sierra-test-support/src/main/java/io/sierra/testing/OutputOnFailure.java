@@ -7,10 +7,11 @@ import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
-import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.TestWatcher;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -18,8 +19,7 @@ import org.opentest4j.TestAbortedException;
  * one if it starts with {@code SKIPPED}. Maven redirects all other output of tests to files. JUnit
  * loads this extension as a service.
  */
-public final class OutputOnFailure
-        implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
+public final class OutputOnFailure implements BeforeAllCallback, TestWatcher, AfterAllCallback {
     private static final OutputTail TAIL = new OutputTail(16 * 1024);
 
     static {
@@ -44,18 +44,27 @@ public final class OutputOnFailure
     }
 
     @Override
-    public void afterEach(ExtensionContext context) {
-        report(context);
+    public void testSuccessful(ExtensionContext context) {
+        TAIL.drain();
+    }
+
+    @Override
+    public void testAborted(ExtensionContext context, @Nullable Throwable cause) {
+        report(context, cause);
+    }
+
+    @Override
+    public void testFailed(ExtensionContext context, @Nullable Throwable cause) {
+        report(context, cause);
     }
 
     @Override
     public void afterAll(ExtensionContext context) {
-        report(context);
+        report(context, context.getExecutionException().orElse(null));
     }
 
-    private void report(ExtensionContext context) {
+    private void report(ExtensionContext context, @Nullable Throwable failure) {
         String output = TAIL.drain();
-        Throwable failure = context.getExecutionException().orElse(null);
         if (failure instanceof TestAbortedException) {
             String reason = String.valueOf(failure.getMessage());
             if (reason.contains("SKIPPED")) {

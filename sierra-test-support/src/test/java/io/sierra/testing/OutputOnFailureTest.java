@@ -38,17 +38,30 @@ final class OutputOnFailureTest {
         }
     }
 
+    static class SkippedInConstructor {
+        @RegisterExtension static final OutputOnFailure EXTENSION = Example.EXTENSION;
+
+        SkippedInConstructor() {
+            assumeTrue(false, "SKIPPED: no database");
+        }
+
+        @Test
+        void neverRuns() {
+            throw new AssertionError("the constructor aborts the test");
+        }
+    }
+
     @Test
     void console_showsFailuresWithTheEndOfTheirOutput_andMissingPrograms() {
         EngineTestKit.engine("junit-jupiter")
-                .selectors(selectClass(Example.class))
+                .selectors(selectClass(Example.class), selectClass(SkippedInConstructor.class))
                 .execute()
                 .testEvents()
-                .assertStatistics(tests -> tests.succeeded(1).aborted(1).failed(1));
+                .assertStatistics(tests -> tests.succeeded(1).aborted(2).failed(1));
 
         assertThat(CONSOLE.toString(UTF_8))
                 .contains("Example#fails", "IllegalStateException: reason", "...\ngröße 客户")
-                .contains("SKIPPED: no program")
+                .contains("SKIPPED: no program", "SKIPPED: no database")
                 .doesNotContain("beginning", "quiet")
                 .hasSizeLessThan(50_000);
     }

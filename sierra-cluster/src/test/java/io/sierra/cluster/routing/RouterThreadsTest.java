@@ -7,6 +7,7 @@ import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import io.sierra.testing.Scaled;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Two nodes with threads of their own, between which leaderships move all the time. */
+@Scaled
 final class RouterThreadsTest {
     private static final int CLIENTS = 4;
     private static final int APPENDS_OF_CLIENT = 10_000;

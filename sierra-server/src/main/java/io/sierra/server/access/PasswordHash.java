@@ -64,7 +64,10 @@ sealed interface PasswordHash {
         /** The number that OWASP recommends; takes about a fifth of a second. */
         private static final int ITERATIONS = 210_000;
 
-        /** System property with which the test suite lowers the cost of new hashes. */
+        /**
+         * System property that makes new hashes cheap for tests. Ignored unless assertions are
+         * enabled.
+         */
         private static final String ITERATIONS_IN_TESTS = "sierra.passwordIterations";
 
         /** Limit against rules that would block all logins by a slow hash. */
@@ -78,11 +81,16 @@ sealed interface PasswordHash {
             byte[] salt = new byte[SALT_BYTES];
             RANDOM.nextBytes(salt);
             HexFormat hex = HexFormat.of();
-            int iterations =
-                    Math.clamp(Integer.getInteger(ITERATIONS_IN_TESTS, ITERATIONS), 1, ITERATIONS);
+            int iterations = iterations();
             byte[] key = key(password, salt, iterations);
             return new Slow(
                     PREFIX + iterations + ":" + hex.formatHex(salt) + ":" + hex.formatHex(key));
+        }
+
+        private static int iterations() {
+            return Slow.class.desiredAssertionStatus()
+                    ? Math.clamp(Integer.getInteger(ITERATIONS_IN_TESTS, ITERATIONS), 1, ITERATIONS)
+                    : ITERATIONS;
         }
 
         static @Nullable Slow parse(String text) {

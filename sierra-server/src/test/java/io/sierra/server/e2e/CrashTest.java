@@ -6,6 +6,7 @@ import io.sierra.server.e2e.Ledger.Sent;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The process is killed in the middle of pipelined appends, again and again. */
 @IntegrationTest
+@Scaled
 class CrashTest {
     private static final int ROUNDS = 3;
     private static final int CLIENTS = 5;

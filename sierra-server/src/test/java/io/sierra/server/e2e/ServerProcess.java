@@ -2,6 +2,7 @@ package io.sierra.server.e2e;
 
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.ChildJvm;
+import io.sierra.testing.Scale;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -74,7 +75,9 @@ final class ServerProcess implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(ChildJvm.JAVA);
         command.add("@" + Path.of("..", "bin", "jvm.options"));
-        command.add(ChildJvm.QUICK_START);
+        if (!Scale.isFull()) {
+            command.add(ChildJvm.QUICK_START);
+        }
         command.addAll(jvmOptions);
         command.addAll(List.of("-ea", "-cp", classPath(), "io.sierra.server.cli.Main"));
         command.addAll(List.of(arguments));

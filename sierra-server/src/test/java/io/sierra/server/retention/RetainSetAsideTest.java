@@ -62,7 +62,11 @@ class RetainSetAsideTest extends OneNodeTest {
 
         calls.ok("EGROUP g RETRY");
         work(9);
-        calls.repeat(8, "XADD 客户-1 MAXLEN 1 * a 1");
+        // One transaction: a trim between these appends would leave too few events for another.
+        calls.ok("MULTI");
+        calls.repeat(7, "XADD 客户-1 * a 1");
+        calls.ok("XADD 客户-1 MAXLEN 1 * a 1");
+        calls.ok("EXEC");
         calls.awaitFirst("客户-1", 40);
     }
 
