@@ -183,6 +183,13 @@
 
   <profiles>
     <profile>
+      <!-- Most system tests start further processes. -->
+      <id>system</id>
+      <properties>
+        <tests.forks>2</tests.forks>
+      </properties>
+    </profile>
+    <profile>
       <!-- The SBOM: the libraries that a server comes with. -->
       <id>release</id>
       <build>

@@ -57,7 +57,7 @@ class CrashTest {
     }
 
     private void appendUntilKilled(List<Ledger> ledgers, int afterAnswers) throws Exception {
-        try (ServerProcess server = ServerProcess.start(directory)) {
+        try (ServerProcess server = ServerProcess.startOptimized(directory)) {
             List<Thread> threads = new ArrayList<>();
             List<Throwable> problems = new ArrayList<>();
             Gauge gauge = new Gauge();

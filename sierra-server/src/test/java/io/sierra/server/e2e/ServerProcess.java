@@ -23,7 +23,9 @@ import java.util.stream.Collectors;
 final class ServerProcess implements AutoCloseable {
     private static final Pattern READY =
             Pattern.compile("ready to receive connections on (\\S+):(\\d+): ");
-    private static final int PATIENCE_SECONDS = 30;
+
+    /** Detects a hung process. A process may share two cores with the tests of all modules. */
+    private static final int TIMEOUT_SECONDS = 120;
 
     /** Process; its handle ends it without closing the output. */
     private final Process process;
@@ -42,6 +44,23 @@ final class ServerProcess implements AutoCloseable {
     /** A server in a directory, on a free port, that takes connections. */
     static ServerProcess start(Path directory) throws IOException {
         return startAt(directory, "127.0.0.1:0");
+    }
+
+    /**
+     * The same with the optimizing compiler, which can expose races, if tests run at full scale.
+     */
+    static ServerProcess startOptimized(Path directory) throws IOException {
+        List<String> options = Scale.choose(List.of(), List.of("-XX:TieredStopAtLevel=4"));
+        ServerProcess server =
+                launch(
+                        options,
+                        "1MB",
+                        "--dir",
+                        directory.toString(),
+                        "--client-address",
+                        "127.0.0.1:0");
+        server.awaitReady();
+        return server;
     }
 
     /** The same with a small heap and segments that have room for long events. */
@@ -75,9 +94,7 @@ final class ServerProcess implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(ChildJvm.JAVA);
         command.add("@" + Path.of("..", "bin", "jvm.options"));
-        if (!Scale.isFull()) {
-            command.add(ChildJvm.QUICK_START);
-        }
+        command.add(ChildJvm.QUICK_START);
         command.addAll(jvmOptions);
         command.addAll(List.of("-ea", "-cp", classPath(), "io.sierra.server.cli.Main"));
         command.addAll(List.of(arguments));
@@ -125,7 +142,7 @@ final class ServerProcess implements AutoCloseable {
 
     /** The exit code, once it has ended by itself. */
     int awaitEnd() throws InterruptedException {
-        if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError("still running after " + lines);
         }
         if (reading.getState() == Thread.State.NEW) {
