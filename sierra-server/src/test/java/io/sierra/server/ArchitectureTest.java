@@ -23,6 +23,7 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ import java.util.stream.Stream;
 
 /** Allowed dependencies, finer than those between modules, which Maven holds. */
 @AnalyzeClasses(packages = "io.sierra", importOptions = ArchitectureTest.MainCode.class)
+@IntegrationTest
 final class ArchitectureTest {
     /** Leaves out the tests of all modules, in folders and in jars. */
     static final class MainCode implements ImportOption {

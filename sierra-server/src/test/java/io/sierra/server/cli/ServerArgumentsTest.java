@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.Host;
+import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
+@IntegrationTest
 final class ServerArgumentsTest {
     private static final int ROUNDS = 3_000;
     private static final ServerLauncher NO_LAUNCHER =

@@ -8,6 +8,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.Settings;
 import io.sierra.storage.SyncPolicy;
+import io.sierra.testing.IntegrationTest;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Starting and stopping from the command line, with a server that does nothing. */
+@IntegrationTest
 final class ServerCommandTest {
     @TempDir Path home;
     private final List<String> calls = new ArrayList<>();

@@ -8,6 +8,7 @@ import io.sierra.server.spec.CommandTable;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The table of commands, and the reply to {@code COMMAND}. */
+@IntegrationTest
 class CommandsTest {
     private static final Set<String> WRITES =
             Set.of(

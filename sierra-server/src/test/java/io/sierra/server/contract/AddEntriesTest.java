@@ -6,11 +6,13 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** XADD, and what is refused of Redis's other commands on streams. */
+@IntegrationTest
 class AddEntriesTest extends ServedTest<RealServer> {
     static final String TAKEN =
             "ERR The ID specified in XADD is equal or smaller than the target stream top item";

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.Served;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 
 /** EREAD and EPREAD with NAMES and STREAMPREFIX, whose replies tell where to go on. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class FilteredPollTest {
     /** Home of user-123. */
     private static final String PARTITION = "21";

@@ -7,6 +7,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Streams with a common tag belong together, and nobody has to name their key. */
+@IntegrationTest
 class HashTagTest extends ServedTest<RealServer> {
     private static final String OTHER_KEY = "550e8400-e29b-41d4-a716-446655440000";
 

@@ -6,6 +6,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Streams hidden from a user look as if they did not exist. */
+@IntegrationTest
 class HiddenStreamsTest extends ServedTest<RealServer> {
     /** One partition for all. */
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";

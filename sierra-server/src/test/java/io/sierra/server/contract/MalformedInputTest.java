@@ -6,6 +6,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.Served;
 import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.Random;
 import java.util.stream.LongStream;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Input that is no request, or none of ours. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class MalformedInputTest extends ServedTest<Served> {
     @Override
     protected Served newServer() throws IOException {

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
@@ -14,6 +15,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** XREAD. */
+@IntegrationTest
 class ReadEntriesTest extends ServedTest<RealServer> {
     private static final Pattern ID = Pattern.compile("(?<=\\[)\\d+-\\d+");
 

@@ -6,6 +6,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** ESUBS: subscriptions and their positions. */
 @Timeout(60)
+@IntegrationTest
 class SubscriptionListTest extends ServedTest<RealServer> {
     private RespClient consumer;
 

@@ -11,6 +11,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServedTest;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 
 /** Decisions of the server where there was a choice, each against the real store. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class WireContractTest extends ServedTest<RealServer> {
     private static final Partitioning PARTITIONING = new Partitioning(32, 4);
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";

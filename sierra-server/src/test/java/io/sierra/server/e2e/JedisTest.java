@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.IntegrationTest;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Timeout;
@@ -26,6 +27,7 @@ import redis.clients.jedis.util.SafeEncoder;
 
 /** The commands through Jedis: as it connects by itself, and in each protocol. */
 @SuppressWarnings("deprecation") // sendCommand: what programs for every version of Jedis call
+@IntegrationTest
 class JedisTest {
     private static final String ID = "550e8400-e29b-41d4-a716-446655440000";
     private static final int PIPELINE = 1000;

@@ -22,6 +22,7 @@ import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.NullSource;
 import org.slf4j.LoggerFactory;
 
 /** The commands through Lettuce: as it connects by itself, and in each protocol. */
+@IntegrationTest
 class LettuceTest {
     private static final String ID = "550e8400-e29b-41d4-a716-446655440000";
     private static final int PIPELINE = 1000;

@@ -14,6 +14,7 @@ import io.lettuce.core.protocol.ProtocolVersion;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,6 +29,7 @@ import redis.clients.jedis.exceptions.JedisAccessControlException;
 
 /** Jedis and Lettuce with user and password. */
 @SuppressWarnings("deprecation") // sendCommand: what programs for every version of Jedis call
+@IntegrationTest
 class LoginTest {
     /** SHA-256 hash. */
     private static final String WONDERLAND =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Commands in docs/subscriptions.md work, and its excerpts are parts of the examples. */
+@IntegrationTest
 class SubscriptionsDocumentTest {
     private static final Path DOCUMENT = Path.of("..", "docs", "subscriptions.md");
     private static final Path EXAMPLES = Path.of("..", "docs", "examples");

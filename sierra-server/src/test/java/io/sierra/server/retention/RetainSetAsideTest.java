@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.groups.SetAsideStreams;
 import io.sierra.server.testing.Reply;
+import io.sierra.testing.IntegrationTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Rules and trims beside a group of partitions that has set a stream aside. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
 class RetainSetAsideTest extends OneNodeTest {
     /** Appends events of which the last one is set aside. */
     private void setAside(String stream, int version) throws Exception {

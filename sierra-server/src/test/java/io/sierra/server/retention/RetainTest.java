@@ -7,6 +7,7 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.Reply;
 import io.sierra.storage.Features;
+import io.sierra.testing.IntegrationTest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** ERETAIN on a lone node, except for rules by days. */
+@IntegrationTest
 class RetainTest extends OneNodeTest {
     private static final String KEY = "0190a000-0000-7000-8000-000000000001";
 

@@ -13,6 +13,7 @@ import io.sierra.server.streams.GroupRequest.ReadAgain;
 import io.sierra.server.streams.GroupRequest.Take;
 import io.sierra.server.streams.Outcome.Delivery;
 import io.sierra.server.streams.RequestLog.Event;
+import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * write snapshots at any point and trim the log. A witness reads every event and holds the
  * promises.
  */
+@IntegrationTest
 final class PendingListsSimulationTest {
     private static final String GROUP = "größe";
     private static final List<String> CONSUMERS = List.of("a", "b", "客户", "");

@@ -9,6 +9,7 @@ import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestServer;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command against two servers whose nodes say that they belong to a cluster. */
+@IntegrationTest
 final class StatusCommandTest {
     @TempDir Path home;
     private final SomeCluster cluster = new SomeCluster();

@@ -7,6 +7,7 @@ import io.sierra.server.cli.CommandRun;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A partition as clients see it before and after {@code repair --accept-loss}. */
 @Timeout(120)
+@IntegrationTest
 final class AcceptLossTest {
     private static final int EVENTS = 300;
     private static final int BUCKETS = 4;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.EventStore;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code verify} and {@code scrub} on files on a disk. */
+@IntegrationTest
 final class CheckCommandsTest {
     @TempDir private Path home;
     private SmallStore small;

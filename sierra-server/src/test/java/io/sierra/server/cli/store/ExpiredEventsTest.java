@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.EventStore;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands for files, on a store in which events have expired. */
+@IntegrationTest
 final class ExpiredEventsTest {
     @TempDir private Path home;
     private SmallStore small;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.EventStore;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** {@code stats} counts what was appended. */
+@IntegrationTest
 final class StatsCommandTest extends FilledStoreTest {
     private CommandRun run(String... options) {
         return runOnStore("stats", options);

@@ -12,6 +12,7 @@ import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.backup.EventBackup;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Erased events on their way from one server to another. */
+@IntegrationTest
 final class ErasedEventsTest {
     private static final String STREAM = "größe-\"1";
 

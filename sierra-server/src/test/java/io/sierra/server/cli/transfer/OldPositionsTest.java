@@ -11,6 +11,7 @@ import io.sierra.server.groups.GroupText;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Positions of groups and processors on their way from one store to another. */
+@IntegrationTest
 final class OldPositionsTest {
     private static final int PARTITIONS = 32;
 
