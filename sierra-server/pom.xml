@@ -13,7 +13,7 @@
   <description>The server, and the commands of sierradb.</description>
 
   <properties>
-    <tests.forks>4</tests.forks>
+    <tests.forks>3</tests.forks>
   </properties>
 
   <dependencies>

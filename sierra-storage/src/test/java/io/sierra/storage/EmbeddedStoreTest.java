@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -333,7 +334,19 @@ final class EmbeddedStoreTest {
         FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
         try (EventStore store = EventStore.open(device, StoreOptions.defaults())) {
             streams().forEach(stream -> store.append(event(stream)));
-            device.faults().runBefore(Operation.WRITE, 1, EmbeddedStoreTest::runOutOfMemory);
+            AtomicBoolean isPlanted = new AtomicBoolean();
+            device.faults()
+                    .runBefore(
+                            Operation.WRITE,
+                            10_000,
+                            () -> {
+                                // Preallocation may still be writing zeros in the background.
+                                boolean isAllocator =
+                                        Thread.currentThread().getName().equals("sierra-allocator");
+                                if (!isAllocator && !isPlanted.getAndSet(true)) {
+                                    runOutOfMemory();
+                                }
+                            });
             assertThat(store.append(event("größe-0")).toString()).contains("planted");
             assertThat(store.append(event("größe-0"))).isInstanceOf(Refused.class);
             assertThat(streams().stream().filter(s -> versionOf(store.append(event(s))) == 1))

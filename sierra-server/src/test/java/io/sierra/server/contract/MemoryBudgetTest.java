@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,6 +49,8 @@ class MemoryBudgetTest {
         for (int i = 0; i < 10; i++) {
             connect(1 << 16).sendRaw(start + "x".repeat(MEBIBYTE));
         }
+        // A request that the server reads late would get the memory of one that has finished.
+        awaitInput(10L * (start.length() + MEBIBYTE));
         assertServes();
 
         int refused = 0;
@@ -61,6 +66,21 @@ class MemoryBudgetTest {
         }
         // There is room for two, or for one if others have got a part of it first.
         assertThat(refused).isBetween(8, 9);
+    }
+
+    /** Waits until the server has read this many bytes from other connections. */
+    private void awaitInput(long bytes) throws IOException {
+        Pattern counter = Pattern.compile("total_net_input_bytes:(\\d+)");
+        try (RespClient observer = server.connect()) {
+            for (long own = 0; ; Polling.pause()) {
+                own += RespClient.request("INFO", "stats").length();
+                Matcher read = counter.matcher(observer.call("INFO", "stats"));
+                assertThat(read.find()).isTrue();
+                if (Long.parseLong(read.group(1)) - own >= bytes) {
+                    return;
+                }
+            }
+        }
     }
 
     @Test
