@@ -6,11 +6,14 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.Watermark;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -21,9 +24,11 @@ final class HiddenEvents {
 
     private final BucketReader reader;
     private final Erasures orders;
+    private final Map<Integer, Watermark> watermarks;
 
-    HiddenEvents(BucketReader reader) {
+    HiddenEvents(BucketReader reader, Map<Integer, Watermark> watermarks) {
         this.reader = reader;
+        this.watermarks = watermarks;
         this.orders = reader.erasures();
     }
 
@@ -39,6 +44,11 @@ final class HiddenEvents {
         if (!orders.mayExpire(id, stream.partitionId())) return stream.events();
         long end = stream.lastVersion() + 1;
         long[] first = {end};
+        // The row may be older than the log. A trim that follows a newer event must not apply to
+        // it.
+        long current = Objects.requireNonNull(watermarks.get(stream.partitionId())).end();
+        long watermark =
+                reader.lastWatermarkOf(stream.partitionId(), id, stream.lastVersion(), current);
         var _ =
                 reader.scanStream(
                         stream.partitionId(),
@@ -49,7 +59,7 @@ final class HiddenEvents {
                                 end - 1,
                                 /* isBackwards= */ false),
                         /* count= */ 1,
-                        /* watermark= */ Long.MAX_VALUE,
+                        watermark,
                         event -> {
                             first[0] = event.streamVersion();
                             return false;

@@ -25,7 +25,8 @@ final class GoneEvents {
     /** Sequence of each partition's last order to expire. */
     private final Map<Integer, Long> lastOrders = new HashMap<>();
 
-    private final BitSet withGoneFrames = new BitSet();
+    /** Segments with gone frames or trims. */
+    private final BitSet withSurplusEntries = new BitSet();
 
     /** Segments with keys in their index that stand for no live event. */
     private final BitSet withDeadKeys = new BitSet();
@@ -44,7 +45,7 @@ final class GoneEvents {
             unconfirmed.clear();
             rewriteNanos.put(segment, frame.erasedNanos());
         } else if (frame.kind() == FrameKind.GONE) {
-            withGoneFrames.set(segment);
+            withSurplusEntries.set(segment);
             events = frame.endSequence() - frame.firstSequence();
         } else if (frame.kind() == FrameKind.ERASED) {
             for (frame.rewindEvents(); frame.nextEvent(); ) {
@@ -74,6 +75,7 @@ final class GoneEvents {
             unordered.remove(partitionId);
             lastOrders.put(partitionId, entry.firstSequence());
             withDeadKeys.set(entry.segmentNumber());
+            withSurplusEntries.set(entry.segmentNumber());
         }
     }
 
@@ -87,9 +89,11 @@ final class GoneEvents {
         return marked;
     }
 
-    /** Whether an index of a segment may be stale. */
-    boolean hasGoneFrames(int segment) {
-        return withGoneFrames.get(segment);
+    /**
+     * Whether an index of a segment may have optional entries: for expired events, or for trims.
+     */
+    boolean mayHaveSurplusEntries(int segment) {
+        return withSurplusEntries.get(segment);
     }
 
     /** Whether a key in the index of a segment may be of no stream with events. */

@@ -125,7 +125,8 @@ final class IndexComparison implements AutoCloseable {
         boolean isSource = whole && problems.isEmpty() && addFiles(segment);
         if (whole) {
             runs.note(index);
-            if (gone.hasGoneFrames(segment) && !problems.stream().allMatch(Problem::missing)) {
+            if (gone.mayHaveSurplusEntries(segment)
+                    && !problems.stream().allMatch(Problem::missing)) {
                 problems = check.compareStale(index);
             }
         }

@@ -66,7 +66,7 @@ final class RunComparison {
         int segment = index.segmentNumber();
         long digest = SegmentDigests.of(index);
         digests.put(segment, digest);
-        if (!gone.hasGoneFrames(segment)) return;
+        if (!gone.mayHaveSurplusEntries(segment)) return;
         for (IndexCheck.Run run : runsOf(segment)) { // which may be stale: no digest tells then
             CheckedRun checked = open(run).orElse(null);
             if (checked != null
@@ -112,7 +112,7 @@ final class RunComparison {
                         && digest != null
                         && !checked.has(segment, digest)
                         && !bad.contains(run)
-                        && !gone.hasGoneFrames(segment)
+                        && !gone.mayHaveSurplusEntries(segment)
                         && !isRewritten(segment)) {
                     report(run, check.differenceOf(checked.segments(), segment));
                     break;

@@ -31,6 +31,7 @@ final class SegmentContents implements EventSink {
         switch (item) {
             case Event event -> add(event);
             case LifeEnd end -> index.withRoom().accept(end);
+            case Trim _ -> {} // optional in an index
             case Loss loss -> {
                 lostEvents += loss.endSequence() - loss.firstSequence();
                 IndexCheck.add(index.withRoom(), loss);

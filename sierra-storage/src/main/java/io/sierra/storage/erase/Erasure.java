@@ -4,11 +4,13 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.internal.SnapshotStreams;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -247,7 +249,7 @@ public record Erasure(
         if (!(expiry instanceof Expiry.Trim trim) || trim.snapshotsEnd() == 0) {
             return expiry instanceof Expiry.Prefix ? List.of() : List.of(this);
         }
-        StreamId snapshots = StreamId.of(streamId + Expiry.SNAPSHOTS_SUFFIX);
+        StreamId snapshots = Objects.requireNonNull(SnapshotStreams.of(streamId));
         return List.of(
                 this,
                 new Erasure(

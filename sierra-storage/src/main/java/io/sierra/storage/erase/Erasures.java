@@ -5,8 +5,11 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 
 /**
@@ -22,6 +25,10 @@ public final class Erasures {
 
     /** Orders with a prefix, by partition and number. */
     private final Map<Integer, Map<Long, PrefixOrder>> prefixes = new ConcurrentHashMap<>();
+
+    /** Numbers of recently committed trims, by partition and by the sequence of the tombstone. */
+    private final Map<Integer, ConcurrentNavigableMap<Long, Long>> numbersBySequence =
+            new ConcurrentHashMap<>();
 
     @Published private volatile int count;
     @Published private volatile int added;
@@ -60,6 +67,28 @@ public final class Erasures {
         return isNew;
     }
 
+    /**
+     * Records the log position of a tombstone, so that reads of an earlier position ignore the
+     * tombstone. Must be called before {@link #add}. A tombstone without a position applies to all
+     * reads.
+     */
+    public void notePosition(Erasure tombstone, long sequence) {
+        if (tombstone.expiry() != null) {
+            numbersBySequence
+                    .computeIfAbsent(tombstone.partitionId(), _ -> new ConcurrentSkipListMap<>())
+                    .put(sequence, tombstone.number());
+        }
+    }
+
+    private void forgetPositionsUpTo(Erasure tombstone) {
+        NavigableMap<Long, Long> numbers = numbersBySequence.get(tombstone.partitionId());
+        while (numbers != null
+                && !numbers.isEmpty()
+                && numbers.firstEntry().getValue() <= tombstone.number()) {
+            numbers.pollFirstEntry();
+        }
+    }
+
     private ErasuresByStream alike(Erasure erasure) {
         return erasure.expiry() == null ? erased : trimmed;
     }
@@ -79,6 +108,7 @@ public final class Erasures {
         }
         if (isFound) {
             count--;
+            forgetPositionsUpTo(erasure);
         }
     }
 
@@ -91,25 +121,35 @@ public final class Erasures {
     public boolean erase(FrameReader event) {
         return count > 0
                 && !erased.isEmpty()
-                && erased.concern(
-                        event.streamId(),
-                        event.partitionId(),
-                        event.streamVersion(),
-                        event.partitionSequence());
+                && erased.concern(event, event.streamId(), Long.MAX_VALUE);
     }
 
     /** Whether one of them lets the event expire. */
     public boolean expire(FrameReader event) {
+        return expireBelow(event, Long.MAX_VALUE);
+    }
+
+    /** Whether a tombstone below the watermark of the event's partition removes the event. */
+    public boolean expire(FrameReader event, long watermark) {
+        if (!expire(event)) {
+            return false;
+        }
+        NavigableMap<Long, Long> numbers = numbersBySequence.get(event.partitionId());
+        Map.Entry<Long, Long> firstUnseen =
+                numbers == null ? null : numbers.ceilingEntry(watermark);
+        return firstUnseen == null || expireBelow(event, firstUnseen.getValue());
+    }
+
+    private boolean expireBelow(FrameReader event, long endNumber) {
         if (count == 0 || (trimmed.isEmpty() && prefixes.isEmpty())) {
             return false;
         }
         StreamId stream = event.streamId();
-        long sequence = event.partitionSequence();
-        if (trimmed.concern(stream, event.partitionId(), event.streamVersion(), sequence)) {
+        if (trimmed.concern(event, stream, endNumber)) {
             return true;
         }
         for (PrefixOrder order : prefixes.getOrDefault(event.partitionId(), Map.of()).values()) {
-            if (order.concerns(stream, sequence)) {
+            if (order.number() < endNumber && order.concerns(stream, event.partitionSequence())) {
                 return true;
             }
         }

@@ -1,6 +1,7 @@
 package io.sierra.storage.erase;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.segment.FrameReader;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -108,14 +109,19 @@ final class ErasuresByStream {
         return streams.keySet().stream().limit(limit).map(Name::id).toList();
     }
 
-    /** Whether one of them names this event. */
-    boolean concern(StreamId stream, int partitionId, long version, long sequence) {
+    /** Whether a tombstone with a number below {@code endNumber} covers this event. */
+    boolean concern(FrameReader event, StreamId stream, long endNumber) {
+        int partitionId = event.partitionId();
+        long version = event.streamVersion();
+        long sequence = event.partitionSequence();
         Orders known = streams.getOrDefault(new Name(stream), Orders.NONE);
         for (int i = 0; i < known.listed.size(); i++) {
-            if (known.listed.get(i).concerns(partitionId, version, sequence)) {
+            Erasure tombstone = known.listed.get(i);
+            if (tombstone.number() < endNumber
+                    && tombstone.concerns(partitionId, version, sequence)) {
                 return true;
             }
         }
-        return known.more != null && known.more.concern(partitionId, version, sequence);
+        return known.more != null && known.more.concern(partitionId, version, sequence, endNumber);
     }
 }

@@ -64,15 +64,16 @@ final class ErasuresOfStream {
         return byMagnitude.isEmpty();
     }
 
-    /** Whether one of them erases this event. */
-    boolean concern(int partitionId, long version, long sequence) {
+    /** Whether a tombstone with a number below {@code endNumber} covers this event. */
+    boolean concern(int partitionId, long version, long sequence, long endNumber) {
         Key end = new Key(version, Integer.MAX_VALUE, Long.MAX_VALUE);
         for (Map.Entry<Integer, ConcurrentNavigableMap<Key, Erasure>> alike :
                 byMagnitude.entrySet()) {
             long longest = (1L << alike.getKey()) - 1;
             Key start = new Key(version - longest, Integer.MIN_VALUE, Long.MIN_VALUE);
             for (Erasure erasure : alike.getValue().subMap(start, end).values()) {
-                if (erasure.concerns(partitionId, version, sequence)) {
+                if (erasure.number() < endNumber
+                        && erasure.concerns(partitionId, version, sequence)) {
                     return true;
                 }
             }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.storage.internal.TrimDetails;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,6 +44,12 @@ public final class OrderFields {
      * @param user who gives it; null if users have no names
      */
     public static byte[] write(Erasure order, PartitionKey key, @Nullable String user) {
+        return write(order, key, user, TrimDetails.NONE);
+    }
+
+    /** The same with the optional fields of a trim. */
+    public static byte[] write(
+            Erasure order, PartitionKey key, @Nullable String user, TrimDetails details) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator json = JSON.createGenerator(text)) {
             json.writeStartObject();
@@ -64,6 +71,7 @@ public final class OrderFields {
                     json.writeNumberField(SNAPSHOTS_END, snapshotsEnd);
                 }
             }
+            details.write(json);
             if (user != null) {
                 json.writeStringField(USER, user);
             }

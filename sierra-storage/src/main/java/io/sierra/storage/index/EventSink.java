@@ -13,7 +13,7 @@ public interface EventSink {
      */
     void accept(Item item);
 
-    /** Event, a number of lost or expired ones, or the end of a life. */
+    /** An event, a range of lost or expired events, or a tombstone. */
     sealed interface Item {
         /** Offset in bytes of its frame; a multiple of 8. */
         long frameFileOffset();
@@ -61,6 +61,14 @@ public interface EventSink {
      * @param number of the order in its partition
      */
     record LifeEnd(long keyHigh, long keyLow, long number, long frameFileOffset) implements Item {}
+
+    /**
+     * A trim, listed for its stream or prefix; it follows as an {@link Event}, too. Indexes that
+     * 0.2.0 built lack these items.
+     *
+     * @param number version of the tombstone in {@code $erased}
+     */
+    record Trim(long keyHigh, long keyLow, long number, long frameFileOffset) implements Item {}
 
     /**
      * @deprecated Pass an {@link Event} to {@link #accept}.

@@ -3,6 +3,7 @@ package io.sierra.storage.log;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.index.EventSink;
+import io.sierra.storage.internal.TombstoneIndex;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
@@ -161,6 +162,11 @@ public record UnconfirmedEntry(
             StreamKey lives = StreamKey.ofLives(erasure.streamId(), partitionId);
             index.accept(
                     new EventSink.LifeEnd(lives.high(), lives.low(), erasure.number(), fileOffset));
+        }
+        if (erasure != null && erasure.expiry() != null) {
+            StreamKey trims = TombstoneIndex.keyOf(erasure);
+            index.accept(
+                    new EventSink.Trim(trims.high(), trims.low(), erasure.number(), fileOffset));
         }
         for (int at = 0; at < events.length; at += LONGS_PER_EVENT) {
             index.accept(

@@ -4,12 +4,12 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.Prefetch;
+import io.sierra.storage.internal.TombstoneIndex;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
@@ -275,32 +275,25 @@ public final class BucketReader {
     }
 
     /**
-     * See {@link EventReader#lifeStart}. Of orders that were made at the same time, the one that is
-     * stored last need not name the most events.
+     * Returns the latest watermark at which a version was the last one of its stream.
+     *
+     * @param current watermark of the partition, read before this call
      */
-    long lifeStart(int partitionId, StreamId streamId) throws IOException {
-        StreamKey lives = StreamKey.ofLives(streamId, partitionId);
-        FoundEvent found = new FoundEvent();
-        FoundEvent lastNamed = new FoundEvent();
-        long start = 0;
-        long number = lastVersionUpTo(lives, Long.MAX_VALUE, found);
-        while (number >= 0) {
-            Erasure order;
-            try (FrameCursor cursor = cursor()) {
-                order = Erasure.in(cursor.moveTo(found.location()));
-            }
-            if (order == null) {
-                break;
-            }
-            start = Math.max(start, order.lastVersion() + 1);
-            number = lastVersionUpTo(lives, number - 1, found);
-            if (number >= 0
-                    && index.lastSequenceUpTo(partitionId, order.lastSequence(), lastNamed) >= 0
-                    && found.location() <= lastNamed.location()) {
-                break; // those before an event of this order name earlier ones
-            }
+    public long lastWatermarkOf(int partitionId, StreamId streamId, long version, long current)
+            throws IOException {
+        FoundEvent next = new FoundEvent();
+        if (lastVersionUpTo(StreamKey.of(streamId, partitionId), version + 1, next) <= version) {
+            return current;
         }
-        return start;
+        try (FrameCursor cursor = cursor()) {
+            FrameReader frame = cursor.moveToUnlessGone(next.location());
+            return frame == null ? current : Math.min(current, frame.firstSequence());
+        }
+    }
+
+    /** The tombstones of this bucket, by stream. */
+    public TombstoneIndex tombstones() {
+        return new TombstoneIndex(index);
     }
 
     /** First of the lost versions around this one, as their frame tells. */
@@ -331,7 +324,7 @@ public final class BucketReader {
             throws IOException {
         StreamWalk.Stream stream =
                 new StreamWalk.Stream(partitionId, streamId, partitionKey, watermark);
-        try (FrameCursor cursor = cursor()) {
+        try (FrameCursor cursor = cursor().asOf(watermark)) {
             ScanRange there =
                     range.isBackwards()
                             ? range.upTo(
@@ -348,7 +341,7 @@ public final class BucketReader {
     public long scanPartition(
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
             throws IOException {
-        try (FrameCursor cursor = cursor()) {
+        try (FrameCursor cursor = cursor().asOf(watermark)) {
             ScanRange there = range.upTo(watermark - 1);
             return visit(
                     new PartitionWalk(index, times, cursor, partitionId, there, count),

@@ -8,8 +8,10 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.OrderFields;
+import io.sierra.storage.internal.TrimDetails;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +56,7 @@ public record EraseOrder(
                         watermark,
                         new ScanRange(firstVersion, lastVersion, /* isBackwards= */ false),
                         /* expiry= */ null);
-        return order == null ? null : of(order, partitionKey, id, user);
+        return order == null ? null : of(order, partitionKey, id, user, TrimDetails.NONE);
     }
 
     /** The order for the events that a range has now; null if it has none. */
@@ -106,7 +108,11 @@ public record EraseOrder(
 
     /** The event with an order for a stream of this key. */
     static EraseOrder of(
-            Erasure order, PartitionKey key, @Nullable EventId id, @Nullable String user) {
+            Erasure order,
+            PartitionKey key,
+            @Nullable EventId id,
+            @Nullable String user,
+            TrimDetails details) {
         NewEvent event =
                 new NewEvent(
                         Erasure.STREAM,
@@ -114,13 +120,29 @@ public record EraseOrder(
                         id,
                         new ExpectedVersion.Any(),
                         NewEvent.NOW,
-                        OrderFields.write(order, key, user),
+                        OrderFields.write(order, key, user, details),
                         NO_METADATA);
         return new EraseOrder(
                 order.firstVersion(),
                 order.lastVersion(),
                 Erasure.keyOf(order.partitionId()),
                 event);
+    }
+
+    /**
+     * Returns this trim marked as issued by a {@code DAYS} policy, which a restore always applies
+     * again.
+     */
+    public EraseOrder byAge() throws IOException {
+        byte[] payload = event.payload();
+        TrimDetails details = TrimDetails.parse(payload);
+        return of(
+                Objects.requireNonNull(Erasure.parse(partitionKey.hash(), 0, 0, 0, payload)),
+                Erasure.keyIn(payload),
+                event.id(),
+                /* user= */ null,
+                new TrimDetails(
+                        details.latestMillis(), details.previousNumber(), /* isByAge= */ true));
     }
 
     private static boolean note(EventView event, long[] numbers) {

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.internal.TrimDetails;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -18,7 +19,8 @@ import java.util.stream.IntStream;
  *
  * <p>Every read is bounded by a watermark that its caller fixed beforehand, from {@link
  * #watermark}: events at or above it are not seen, even if they have been confirmed meanwhile. A
- * pipelined append after a read never shows in that read.
+ * pipelined append after a read never shows in that read. Trims at or above the watermark are
+ * ignored too, unless compaction has already applied them, so a read sees one position of the log.
  *
  * <p>An implementation must override the {@link ScanRange} overloads of {@code scanStream} and
  * {@code scanPartition}. One that overrides only the other overloads, as in release 0.1.0, supports
@@ -113,6 +115,22 @@ public interface EventReader {
      */
     default long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
         throw new IOException("the lives of streams are not known here");
+    }
+
+    /** The same as of a watermark: later deletions are ignored. */
+    default long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        return lifeStart(streamId, partitionKey);
+    }
+
+    /**
+     * Returns the latest timestamp among the trimmed events of a stream, and the number of its
+     * newest tombstone, as of a watermark. These are the values that its next tombstone starts
+     * from.
+     */
+    default TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        return TrimDetails.NONE;
     }
 
     /** Last version that a stream was given, though its event may have expired; -1 if none was. */

@@ -1,13 +1,17 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.TrimDetails;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the orders that let events expire, see {@link Expiry}. */
@@ -44,7 +48,9 @@ public final class ExpiryOrders {
                                 watermark,
                                 upTo(beforeVersion - 1),
                                 new Expiry.Trim(/* isAll= */ false, /* snapshotsEnd= */ 0));
-        return order == null ? null : EraseOrder.of(order, key, id, user);
+        return order == null
+                ? null
+                : EraseOrder.of(order, key, id, user, detailsOf(order, reader, key, watermark));
     }
 
     /**
@@ -64,7 +70,7 @@ public final class ExpiryOrders {
             throws IOException {
         boolean hasSnapshots = hasSnapshots(reader, streamId, key, watermark);
         long last = reader.streamVersion(streamId, key, watermark);
-        if (last < 0 || (!hasSnapshots && last < reader.lifeStart(streamId, key))) {
+        if (last < 0 || (!hasSnapshots && last < reader.lifeStart(streamId, key, watermark))) {
             return null;
         }
         Expiry expiry = new Expiry.Trim(/* isAll= */ true, hasSnapshots ? watermark : 0);
@@ -89,19 +95,47 @@ public final class ExpiryOrders {
                         left == null ? watermark : left.firstSequence(),
                         left == null ? watermark - 1 : left.lastSequence(),
                         expiry);
-        return EraseOrder.of(order, key, id, user);
+        return EraseOrder.of(order, key, id, user, detailsOf(order, reader, key, watermark));
+    }
+
+    /** Finds the latest timestamp among the events that this trim and earlier ones remove. */
+    private static TrimDetails detailsOf(
+            Erasure trim, EventReader reader, PartitionKey key, long watermark) throws IOException {
+        TrimDetails history = reader.trimHistory(trim.streamId(), key, watermark);
+        long[] latest = {history.latestMillis()};
+        EventVisitor raise =
+                event -> {
+                    latest[0] =
+                            Math.max(
+                                    latest[0],
+                                    TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()));
+                    return true;
+                };
+        // Timestamps usually ascend. After the last event, the selection skips older segments
+        // unread.
+        ScanRange rest =
+                new ScanRange(trim.firstVersion(), trim.lastVersion(), /* isBackwards= */ true);
+        long next = reader.scanStream(trim.streamId(), key, rest, /* count= */ 1, watermark, raise);
+        while (next != ScanRange.NO_MORE) {
+            rest = rest.from(next).selecting(new EventSelection(latest[0] + 1, Long.MAX_VALUE));
+            next = reader.scanStream(trim.streamId(), key, rest, Long.MAX_VALUE, watermark, raise);
+        }
+        return new TrimDetails(latest[0], history.previousNumber(), /* isByAge= */ false);
     }
 
     private static boolean hasSnapshots(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
-        if (streamId.lengthBytes() + Expiry.SNAPSHOTS_SUFFIX.length() > StreamId.MAX_LENGTH_BYTES) {
-            return false;
-        }
-        StreamId snapshots = StreamId.of(streamId + Expiry.SNAPSHOTS_SUFFIX);
-        return reader.scanStream(
-                        snapshots, key, upTo(Long.MAX_VALUE), /* count= */ 0, watermark, _ -> false)
-                != ScanRange.NO_MORE;
+        StreamId snapshots = SnapshotStreams.of(streamId);
+        return snapshots != null
+                && reader.scanStream(
+                                snapshots,
+                                key,
+                                upTo(Long.MAX_VALUE),
+                                /* count= */ 0,
+                                watermark,
+                                _ -> false)
+                        != ScanRange.NO_MORE;
     }
 
     private static ScanRange upTo(long lastVersion) {
@@ -122,6 +156,20 @@ public final class ExpiryOrders {
             List<String> except,
             long firstSequence,
             long endSequence) {
+        return prefix(partitionId, prefix, except, firstSequence, endSequence, TrimDetails.UNKNOWN);
+    }
+
+    /**
+     * The same with the latest timestamp among the events that this tombstone and earlier ones for
+     * the prefix remove.
+     */
+    public static NewEvent prefix(
+            int partitionId,
+            String prefix,
+            List<String> except,
+            long firstSequence,
+            long endSequence,
+            long latestMillis) {
         Erasure order =
                 new Erasure(
                         partitionId,
@@ -134,7 +182,13 @@ public final class ExpiryOrders {
                         firstSequence,
                         endSequence - 1,
                         new Expiry.Prefix(prefix, except));
-        return EraseOrder.of(order, Erasure.keyOf(partitionId), /* id= */ null, /* user= */ null)
+        return EraseOrder.of(
+                        order,
+                        Erasure.keyOf(partitionId),
+                        /* id= */ null,
+                        /* user= */ null,
+                        new TrimDetails(
+                                latestMillis, /* previousNumber= */ -1, /* isByAge= */ false))
                 .event();
     }
 }

@@ -38,6 +38,10 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private final LongConsumer onDamagedFrame;
     private final ArchivedFrames archived;
     private final boolean isOfWriter;
+
+    /** Trims at or above this sequence are ignored. */
+    private long watermark = Long.MAX_VALUE;
+
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
 
@@ -81,6 +85,12 @@ public final class FrameCursor implements EventView, AutoCloseable {
         this.onDamagedFrame = onDamagedFrame;
         this.archived = archived;
         this.isOfWriter = isOfWriter;
+    }
+
+    /** Shows one partition as of a watermark: a later trim does not hide events. */
+    FrameCursor asOf(long partitionWatermark) {
+        watermark = partitionWatermark;
+        return this;
     }
 
     /**
@@ -370,7 +380,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         FrameReader event = frame();
         long place = event.eventFileOffset();
         if (place != judgedPlace) {
-            isJudgedExpired = event.isExpired() || erasures.expire(event);
+            isJudgedExpired = event.isExpired() || erasures.expire(event, watermark);
             isJudgedErased = isJudgedExpired || event.isErased() || erasures.erase(event);
             judgedPlace = place;
         }

@@ -7,6 +7,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.io.MappedPages;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -244,7 +245,7 @@ public final class StoreReader implements EventReader {
                                             watermark,
                                             ReadHint.NONE);
                             BucketReader bucket = buckets.of(partitionId);
-                            try (FrameCursor cursor = bucket.cursor()) {
+                            try (FrameCursor cursor = bucket.cursor().asOf(watermark)) {
                                 return last >= 0
                                         && !bucket.hasExpired(cursor, partitionId, streamId, last);
                             }
@@ -253,9 +254,37 @@ public final class StoreReader implements EventReader {
 
     @Override
     public long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
+        return lifeStart(streamId, partitionKey, Long.MAX_VALUE);
+    }
+
+    @Override
+    public long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         return unlessDamageIsFound(
-                partitionId, () -> buckets.of(partitionId).lifeStart(partitionId, streamId));
+                partitionId,
+                () -> {
+                    BucketReader bucket = buckets.of(partitionId);
+                    try (FrameCursor cursor = bucket.cursor()) {
+                        return bucket.tombstones()
+                                .generationStart(cursor, partitionId, streamId, watermark);
+                    }
+                });
+    }
+
+    @Override
+    public TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        int partitionId = partitioning.partitionOf(partitionKey);
+        return unlessDamageIsFound(
+                partitionId,
+                () -> {
+                    BucketReader bucket = buckets.of(partitionId);
+                    try (FrameCursor cursor = bucket.cursor()) {
+                        return bucket.tombstones()
+                                .history(cursor, partitionId, streamId, watermark);
+                    }
+                });
     }
 
     /** Last version of a stream under this key, or under any if it is null. */
