@@ -34,6 +34,7 @@ final class FileUsers implements UserStore {
         } catch (IOException | RuleException e) {
             throw new WrongSettingException("cannot read the users: " + e.getMessage(), e);
         }
+        TrimPermissionWarning.log(accounts.all());
     }
 
     @Override

@@ -208,8 +208,12 @@ final class StoredUsers implements UserStore {
         lookedAt = end;
         if (nextVersion > shownVersion || !hasRead) {
             shownVersion = nextVersion;
+            boolean isStartup = !hasRead;
             hasRead = true;
             publish();
+            if (isStartup) {
+                TrimPermissionWarning.log(accounts.all());
+            }
             known.countDown();
             writeCopy();
         }

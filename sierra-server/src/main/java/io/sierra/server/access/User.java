@@ -158,6 +158,17 @@ public record User(
                 .anyMatch(pattern -> pattern.isForReading() && pattern.names().matchesAll(prefix));
     }
 
+    /** Whether one of the user's read patterns matches only names with this prefix. */
+    public boolean hasReadPatternWithin(byte[] prefix) {
+        return streams.stream()
+                .filter(NamePattern::isForReading)
+                .map(pattern -> pattern.names().literalStart())
+                .anyMatch(start ->
+                        start.length >= prefix.length
+                                && Arrays.equals(
+                                        start, 0, prefix.length, prefix, 0, prefix.length));
+    }
+
     public boolean mayAppendTo(StreamId stream) {
         return hasPattern(stream.utf8(), stream.lengthBytes(), /* forWriting= */ true);
     }

@@ -143,7 +143,7 @@ final class DayLimits {
     }
 
     private StreamPages streamsOf(Task task) {
-        return new StreamPages(node, task.rule.name(), id -> id == task.partitionId);
+        return StreamPages.of(node, task.rule, id -> id == task.partitionId);
     }
 
     /** Lets the events before a sequence expire; returns false if it has to be done anew. */
@@ -336,7 +336,7 @@ final class DayLimits {
         List<Orders.Order> found = new ArrayList<>();
         trims.beginBatch();
         for (KeyedStream stream : streams) {
-            if (task.rule.equals(rules.of(stream.id()))) {
+            if (PolicyScope.includes(node, rules, task.rule, stream)) {
                 long before = trims.firstVersionFrom(stream, end);
                 Orders.Order order = trims.before(task.rule, stream, before, /* fewest= */ 1);
                 if (order != null) {

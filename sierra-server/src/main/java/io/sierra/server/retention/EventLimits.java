@@ -173,15 +173,14 @@ final class EventLimits {
         long excess = Rule.excessOf(rule.count());
         List<Orders.Order> found = new ArrayList<>();
         for (ListedStream stream : pages.peek(STEP_STREAMS)) {
-            if (stream.events() >= rule.count() + excess
-                    && rule.equals(rules.of(stream.streamId()))) {
+            if (stream.events() >= rule.count() + excess) {
                 long before = stream.lastVersion() + 1 - rule.count();
                 addTrim(rule, KeyedStream.of(stream), before, excess, found);
             }
         }
         if (orders.give(rules, found)) {
             pages.advance();
-            if (!pages.hasMore() || !rule.isPrefix()) { // a whole name is first in its list
+            if (!pages.hasMore()) {
                 pass.remove(rule);
             }
         }
@@ -194,7 +193,7 @@ final class EventLimits {
         unpassed.clear();
         if (!passing.isEmpty()) {
             for (Rule rule : rules.keeping(Rule.Keep.EVENTS)) {
-                pass.put(rule, new StreamPages(node, rule.name(), passing::get));
+                pass.put(rule, StreamPages.of(node, rule, passing::get));
             }
         }
     }
@@ -202,6 +201,9 @@ final class EventLimits {
     private void addTrim(
             Rule rule, KeyedStream stream, long before, long fewest, List<Orders.Order> found)
             throws IOException, RetentionException {
+        if (!PolicyScope.includes(node, rules, rule, stream)) {
+            return;
+        }
         Orders.Order order = trims.before(rule, stream, before, fewest);
         if (order != null) {
             found.add(order);

@@ -4,6 +4,8 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.retention.internal.PolicyPreview;
+import io.sierra.server.retention.internal.PolicyVisibility;
 import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.Features;
 import io.sierra.storage.age.ClockWatch;
@@ -12,6 +14,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -88,7 +91,7 @@ public final class Retention implements AutoCloseable {
                         node, orders, trims, options.pause().multipliedBy(PAUSES_FOR_GROUPS));
         this.worker =
                 new Worker("sierra-retention", options.pause(), this::step, this::storeCounts);
-        this.wishes = new Wishes(stored, orders, trims);
+        this.wishes = new Wishes(node, stored, orders, trims);
         this.daysWorker =
                 new Worker("sierra-retention-days", options.pause(), this::stepDays, () -> false);
         SegmentAges ages = node.ages();
@@ -124,12 +127,16 @@ public final class Retention implements AutoCloseable {
      */
     public void remove(String pattern, @Nullable String user)
             throws IOException, RetentionException {
-        if (!stored.latest().rules().has(pattern)) {
-            throw new RetentionException(
-                    "NOTFOUND there is no rule '%s': ERETAIN lists the rules".formatted(pattern));
+        if (stored.latest().rules().find(pattern) == null) {
+            throw notFound(pattern);
         }
         change("RuleRemoved", rules -> rules.without(pattern), user);
         LOG.info("the rule for {} is removed", pattern);
+    }
+
+    private static RetentionException notFound(String pattern) {
+        return new RetentionException(
+                "NOTFOUND there is no rule '%s': ERETAIN lists the rules".formatted(pattern));
     }
 
     private void change(String eventName, UnaryOperator<Rules> change, @Nullable String user)
@@ -154,21 +161,71 @@ public final class Retention implements AutoCloseable {
 
     /** All rules, in the order of their patterns. */
     public List<RuleReport> list() throws IOException, RetentionException {
+        return list(PolicyVisibility.UNRESTRICTED);
+    }
+
+    /**
+     * The policies that concern streams which a user may read. The times are those of these
+     * streams, but {@link RuleReport#gone} counts all.
+     */
+    public List<RuleReport> list(PolicyVisibility visibility)
+            throws IOException, RetentionException {
         RuleState state = stored.latest().plus(orders.uncounted());
         List<RuleReport> reports = new ArrayList<>();
         for (Rule rule : state.rules().all()) {
-            reports.add(
-                    new RuleReport(
-                            rule,
-                            state.goneBy(rule),
-                            Survey.oldestMillis(node, state.rules(), rule)));
+            OptionalLong oldest = Survey.oldestMillis(node, state.rules(), rule, visibility);
+            if (oldest.isPresent() || visibility.seesPattern(rule.pattern())) {
+                reports.add(new RuleReport(rule, state.goneBy(rule), oldest));
+            }
         }
         return reports;
     }
 
+    /** Returns what {@link #set} would delete from the visible streams. Changes nothing. */
+    public PolicyPreview previewSet(Rule rule, PolicyVisibility visibility)
+            throws IOException, RetentionException {
+        return new DryRun(node, visibility).ofSetting(stored.latest().rules(), rule);
+    }
+
+    /** Returns what {@link #remove} would delete from the visible streams. Changes nothing. */
+    public PolicyPreview previewRemove(String pattern, PolicyVisibility visibility)
+            throws IOException, RetentionException {
+        Rules rules = stored.latest().rules();
+        Rule rule = rules.find(pattern);
+        if (rule == null) {
+            throw notFound(pattern);
+        }
+        PolicyPreview preview = new DryRun(node, visibility).ofRemoving(rules, rule);
+        if (preview.matched() == 0 && !visibility.seesPattern(pattern)) {
+            throw notFound(pattern); // as in the list, a hidden policy does not exist
+        }
+        return preview;
+    }
+
     /** Says for people what a rule would take. */
     public String lossBy(Rule rule) throws IOException, RetentionException {
-        return Survey.lossBy(node, stored.latest().rules().with(rule), rule);
+        return lossBy(rule, PolicyVisibility.UNRESTRICTED);
+    }
+
+    /** The same for the streams that a user may read. */
+    public String lossBy(Rule rule, PolicyVisibility visibility)
+            throws IOException, RetentionException {
+        if (!rule.keep().hasCount()) {
+            return "no event would go by itself";
+        }
+        PolicyPreview preview = previewSet(rule, visibility);
+        return "%s%s of %s would go%s"
+                .formatted(
+                        preview.isComplete() ? "" : "at least ",
+                        counted(preview.events(), "event"),
+                        counted(preview.streams(), "stream"),
+                        rule.keep() == Rule.Keep.DAYS
+                                ? " once they are " + counted(rule.count(), "day") + " old"
+                                : "");
+    }
+
+    private static String counted(long count, String noun) {
+        return count + " " + noun + (count == 1 ? "" : "s");
     }
 
     /**

@@ -3,7 +3,9 @@ package io.sierra.server.retention;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.internal.SnapshotStreams;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How long the events of some streams stay.
@@ -84,6 +86,11 @@ public record Rule(String pattern, Keep keep, long count) {
 
     boolean isPrefix() {
         return pattern.endsWith("*");
+    }
+
+    /** The snapshot stream of the one stream that this policy names; null for a prefix. */
+    @Nullable StreamId snapshots() {
+        return isPrefix() ? null : SnapshotStreams.of(StreamId.of(pattern));
     }
 
     /** The pattern without its {@code *}. */

@@ -3,6 +3,7 @@ package io.sierra.server.retention;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.id.StreamId;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -10,41 +11,75 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** All rules of a store at one time. Of those that fit a stream the longest pattern counts. */
+/**
+ * All retention policies of a store at one time. The longest pattern that matches a stream applies.
+ * A snapshot stream follows the policy of its base stream, unless a policy names it itself; see
+ * also {@link PolicyScope}.
+ */
 final class Rules {
 
     /** Most rules: each new event is compared with all, and each change stores all. */
     static final int MAX_RULES = 256;
 
-    private static final Comparator<Rule> LONGEST_FIRST =
-            Comparator.comparingInt((Rule rule) -> -rule.name().length())
-                    .thenComparing(Rule::isPrefix)
-                    .thenComparing(Rule::pattern);
+    /** An exact name precedes a prefix of the same length, and both precede an inherited name. */
+    private static final Comparator<Match> LONGEST_FIRST =
+            Comparator.comparingInt((Match match) -> -match.name.length)
+                    .thenComparing(match -> match.isInherited)
+                    .thenComparing(match -> match.rule.isPrefix());
 
     static final Rules NONE = new Rules(List.of());
 
     private final List<Rule> rules;
 
-    /** Names of the rules in UTF-8, in the same order. */
-    private final byte[][] names;
+    private final Match[] matches;
+
+    /** A name or prefix in UTF-8, and the policy of the streams that it matches. */
+    private static final class Match {
+        final Rule rule;
+        final String pattern;
+        final byte[] name;
+
+        /** Whether this is the snapshot stream of the stream that the policy names. */
+        final boolean isInherited;
+
+        Match(Rule rule, @Nullable StreamId snapshots) {
+            this.rule = rule;
+            this.isInherited = snapshots != null;
+            this.pattern = snapshots == null ? rule.pattern() : snapshots.toString();
+            this.name = snapshots == null ? rule.name().getBytes(UTF_8) : snapshots.utf8();
+        }
+
+        boolean startsWith(byte[] prefix) {
+            return name.length >= prefix.length
+                    && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
+        }
+    }
 
     Rules(Collection<Rule> rules) {
-        this.rules = rules.stream().sorted(LONGEST_FIRST).toList();
-        this.names =
-                this.rules.stream().map(rule -> rule.name().getBytes(UTF_8)).toArray(byte[][]::new);
+        this.rules = rules.stream().sorted(Comparator.comparing(Rule::pattern)).toList();
+        List<Match> found = new ArrayList<>();
+        for (Rule rule : this.rules) {
+            found.add(new Match(rule, /* snapshots= */ null));
+            StreamId snapshots = rule.snapshots();
+            if (snapshots != null) {
+                found.add(new Match(rule, snapshots));
+            }
+        }
+        this.matches = found.stream().sorted(LONGEST_FIRST).toArray(Match[]::new);
     }
 
     /** The rules in the order of their patterns. */
     List<Rule> all() {
-        return rules.stream().sorted(Comparator.comparing(Rule::pattern)).toList();
+        return rules;
     }
 
     List<Rule> keeping(Rule.Keep keep) {
         return rules.stream().filter(rule -> rule.keep() == keep).toList();
     }
 
-    boolean has(String pattern) {
-        return rules.stream().anyMatch(rule -> rule.pattern().equals(pattern));
+    /** The policy with exactly this pattern; null if there is none. */
+    @Nullable Rule find(String pattern) {
+        return rules.stream().filter(rule -> rule.pattern().equals(pattern)).findAny().orElse(null);
     }
 
     Rules with(Rule rule) {
@@ -66,22 +101,25 @@ final class Rules {
         if (streamId[0] == '$') {
             return null;
         }
-        for (int i = 0; i < names.length; i++) {
-            int end = names[i].length;
+        for (Match match : matches) {
+            int end = match.name.length;
             if (end <= length
-                    && Arrays.equals(names[i], 0, end, streamId, 0, end)
-                    && (end == length || rules.get(i).isPrefix())) {
-                return rules.get(i);
+                    && Arrays.equals(match.name, 0, end, streamId, 0, end)
+                    && (end == length || match.rule.isPrefix())) {
+                return match.rule;
             }
         }
         return null;
     }
 
-    /** Patterns that take streams away from a rule by prefix. */
+    /** Patterns of the streams with a policy's prefix that follow another policy. */
     List<String> within(Rule outer) {
-        return rules.stream()
-                .filter(rule -> !rule.equals(outer) && rule.name().startsWith(outer.name()))
-                .map(Rule::pattern)
+        byte[] prefix = outer.name().getBytes(UTF_8);
+        return Arrays.stream(matches)
+                .filter(match -> !match.rule.equals(outer) && match.startsWith(prefix))
+                .filter(match ->
+                        !match.isInherited || match.rule.equals(of(match.name, match.name.length)))
+                .map(match -> match.pattern)
                 .toList();
     }
 

@@ -3,20 +3,28 @@ package io.sierra.server.retention;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Walks over the streams with a prefix, a page at a time. For one thread. */
+/** Walks over the streams of a prefix or a policy, a page at a time. For one thread. */
 final class StreamPages {
     private final Node node;
     private final IntPredicate partitions;
+
+    /** The only names to list, all on one page; empty to list every stream with the prefix. */
+    private final List<StreamId> names;
+
     private @Nullable StreamRange rest;
     private StreamPage page = StreamPage.EMPTY;
 
@@ -26,9 +34,26 @@ final class StreamPages {
      * @param partitions whose streams are wanted; asked for each page
      */
     StreamPages(Node node, String prefix, IntPredicate partitions) {
+        this(node, prefix, List.of(), partitions);
+    }
+
+    private StreamPages(Node node, String prefix, List<StreamId> names, IntPredicate partitions) {
         this.node = node;
+        this.names = names;
         this.partitions = partitions;
         this.rest = new StreamRange(prefix.getBytes(UTF_8), new byte[0]);
+    }
+
+    /** The streams with the prefix of a policy, or the stream that it names and its snapshots. */
+    static StreamPages of(Node node, Rule policy, IntPredicate partitions) {
+        List<StreamId> names =
+                policy.isPrefix()
+                        ? List.of()
+                        : Stream.concat(
+                                        Stream.of(StreamId.of(policy.name())),
+                                        Stream.ofNullable(policy.snapshots()))
+                                .toList();
+        return new StreamPages(node, policy.name(), names, partitions);
     }
 
     /** Watermarks of some partitions, and 0 for the others. */
@@ -44,11 +69,24 @@ final class StreamPages {
 
     /** The streams of the next page; the same again until {@link #advance}. */
     List<ListedStream> peek(int count) throws IOException {
+        long[] watermarks = watermarks(node, partitions);
         page =
-                node.reader()
-                        .listStreams(
-                                Objects.requireNonNull(rest), count, watermarks(node, partitions));
+                names.isEmpty()
+                        ? node.reader().listStreams(Objects.requireNonNull(rest), count, watermarks)
+                        : listNames(watermarks);
         return page.streams();
+    }
+
+    private StreamPage listNames(long[] watermarks) throws IOException {
+        List<ListedStream> found = new ArrayList<>();
+        for (StreamId name : names) {
+            // A name is the first one with itself as a prefix.
+            StreamRange range = new StreamRange(name.utf8(), new byte[0]);
+            node.reader().listStreams(range, /* count= */ 1, watermarks).streams().stream()
+                    .filter(stream -> stream.streamId().equals(name))
+                    .forEach(found::add);
+        }
+        return new StreamPage(found, Optional.empty());
     }
 
     void advance() {

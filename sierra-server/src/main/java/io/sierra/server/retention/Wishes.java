@@ -1,5 +1,6 @@
 package io.sierra.server.retention;
 
+import io.sierra.cluster.Node;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,6 +19,7 @@ final class Wishes {
     /** Most streams whose wishes wait; further ones are dropped. */
     private static final int MAX_WAITING = 20_000;
 
+    private final Node node;
     private final StoredRules stored;
     private final Orders orders;
     private final Trims trims;
@@ -26,7 +28,8 @@ final class Wishes {
     /** The rest of a round over them. Rounds are a pause apart, so that wishes come together. */
     private Iterator<KeyedStream> round = Collections.emptyIterator();
 
-    Wishes(StoredRules stored, Orders orders, Trims trims) {
+    Wishes(Node node, StoredRules stored, Orders orders, Trims trims) {
+        this.node = node;
         this.stored = stored;
         this.orders = orders;
         this.trims = trims;
@@ -68,7 +71,9 @@ final class Wishes {
             Rules rules, KeyedStream stream, Retention.Wish wish, List<Orders.Order> found)
             throws IOException, RetentionException {
         Rule rule = rules.of(stream.id());
-        if (rule == null || rule.keep() != Rule.Keep.ASKED) {
+        if (rule == null
+                || rule.keep() != Rule.Keep.ASKED
+                || !PolicyScope.includes(node, rules, rule, stream)) {
             return false;
         }
         long before = Math.max(0, wish.firstToKeep());

@@ -12,6 +12,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.URLEncoder;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +28,7 @@ final class ExpiryConsoleTest {
 
     private static Browser browser;
 
+    @TempDir Path directory;
     private ConsoleServer server;
     private RespClient client;
 
@@ -45,7 +47,7 @@ final class ExpiryConsoleTest {
     }
 
     @BeforeEach
-    void start(@TempDir Path directory) throws IOException {
+    void start() throws IOException {
         server = new ConsoleServer(directory, AccessOptions.OPEN);
         client = server.client();
         for (int i = 0; i < 5; i++) {
@@ -103,6 +105,34 @@ final class ExpiryConsoleTest {
     }
 
     @Test
+    void versionBeyondTheEnd_cannotBeConfirmed() {
+        browser.open(server.page() + "#/streams/" + URLEncoder.encode(STREAM, UTF_8));
+        browser.await(".timeline .trim:not([hidden])", "Trim");
+        browser.click(".timeline .trim");
+        browser.await("dialog", "Nothing goes.");
+        choose("dialog select", "before");
+        browser.type("dialog [name=stream]", STREAM);
+
+        browser.type("dialog [name=number]", "1798002956759");
+        assertThat(browser.textOf("dialog")).contains("ends at version 4", "not a timestamp");
+        assertThat(browser.textOf("dialog button.main:disabled")).isEqualTo("Trim 0 events");
+
+        browser.type("dialog [name=number]", "5");
+        assertThat(browser.textOf("dialog button.main:enabled")).isEqualTo("Trim 5 events");
+    }
+
+    @Test
+    void nodeThatWaitsForItsClock_showsTheRemedy() throws Exception {
+        Files.writeString(directory.resolve("clock.txt"), "corrupt"); // counts as a jump
+        client.call("ERETAIN", "t-*", "DAYS", "3");
+        browser.open(server.page() + "#/health");
+        browser.await(".notes", "send ERETAIN CLOCK");
+
+        browser.open(server.page() + "#/retention");
+        browser.await(".paused:not([hidden])", "send ERETAIN CLOCK");
+    }
+
+    @Test
     void rules_areAddedAndRemoved_afterAQuestion() throws IOException {
         String pattern = "<b>grö*";
         client.callWithText("XADD", "客户", "MAXLEN", "5", "*", "a", "1");
@@ -113,15 +143,12 @@ final class ExpiryConsoleTest {
         browser.type(".rule [name=pattern]", "$users");
         choose(".rule select", "forever");
         browser.click(".rule button");
-        browser.await("dialog", "Add this rule?");
-        browser.type("dialog input", "$users");
-        browser.click("dialog button.main");
-        browser.await("dialog .problem", "must not begin with $");
-        browser.click("dialog button[type=button]");
+        browser.await(".page .problem", "must not begin with $");
 
         browser.type(".rule [name=pattern]", pattern);
         browser.click(".rule button");
         browser.await("dialog", pattern + " is to keep all events.");
+        assertThat(browser.textOf("dialog .preview")).contains("applies to 1 stream.");
         browser.type("dialog input", pattern);
         browser.click("dialog button.main");
         browser.await("tbody", pattern);
@@ -136,7 +163,7 @@ final class ExpiryConsoleTest {
         browser.click(".rule button");
         browser.await("dialog", "Add a rule for all streams?");
         assertThat(browser.textOf("dialog .warning"))
-                .containsPattern("The server says: .*\\d+ event");
+                .contains("It deletes 2 events of 1 stream, dated ", ": plain.");
         assertThat(Reply.parse(client.call("ERETAIN")).elements()).hasSize(1);
         browser.type("dialog input", "*");
         browser.click("dialog button.main");
@@ -149,6 +176,7 @@ final class ExpiryConsoleTest {
                 "dialog",
                 "follows the rule *, which keeps the newest 1 event: all other events go for"
                         + " good.");
+        assertThat(browser.textOf("dialog .preview")).contains("4 events of 1 stream", STREAM);
         browser.click("dialog button.main");
         browser.await(".page .said", "1 rule,");
     }

@@ -4,6 +4,7 @@ import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.Node;
+import io.sierra.server.cli.CommandRun;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
@@ -114,7 +115,7 @@ class RetainClusterTest {
     }
 
     @Test
-    void days_needAMajorityOfClocks() throws Exception {
+    void days_needAMajorityOfClocks(@TempDir Path home) throws Exception {
         try (Calls calls = new Calls(cluster.connect(0))) {
             calls.ok("ERETAIN t-* DAYS 2");
             calls.append("t-1", 3);
@@ -138,6 +139,18 @@ class RetainClusterTest {
                     .isGreaterThanOrEqualTo(end);
             assertThat(cluster.node(leader).agedEnd(partition, Duration.ofDays(2))).isZero();
             assertThat(calls.first("t-1")).isZero();
+
+            var _ = Calls.ages(cluster.node(next)).look();
+            assertThat(
+                            CommandRun.of(
+                                            home,
+                                            "cluster",
+                                            "status",
+                                            "--address",
+                                            cluster.address(next))
+                                    .out())
+                    .containsOnlyOnce("DAYS policies are paused")
+                    .contains("ERETAIN CLOCK <today's date in UTC> to node " + next);
 
             try (Calls operator = new Calls(cluster.connect(next))) {
                 operator.ok("ERETAIN CLOCK " + cluster.clock(next).millis());

@@ -4,6 +4,7 @@ import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandRun;
+import io.sierra.server.testing.Reply;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -152,6 +153,28 @@ class RetainDaysTest extends OneNodeTest {
 
         calls.ok(confirmation());
         calls.awaitFirst("t-1", -1);
+    }
+
+    @Test
+    void jump_isReportedWithItsRemedy(@TempDir Path home) throws Exception {
+        calls.ok("ERETAIN t-* DAYS 3");
+        calls.ok("ERETAIN u-* EVENTS 3");
+        pass(0);
+        clock.shift(Duration.ofDays(30));
+        awaitDoubt();
+        String address = "127.0.0.1:" + server.address().getPort();
+
+        List<Reply> policies = calls.ok("ERETAIN").elements();
+        assertThat(policies.getFirst().get("warning").text())
+                .contains("720 hours", "ERETAIN CLOCK");
+        assertThat(policies.getLast().get("warning").isNull()).isTrue();
+        assertThat(CommandRun.of(home, "cluster", "status", "--address", address).out())
+                .contains("paused on this server", "ERETAIN CLOCK");
+
+        calls.ok(confirmation());
+        assertThat(calls.ok("ERETAIN").elements().getFirst().get("warning").isNull()).isTrue();
+        assertThat(CommandRun.of(home, "cluster", "status", "--address", address).out())
+                .doesNotContain("paused");
     }
 
     @Test

@@ -173,7 +173,7 @@ class RetainTest extends OneNodeTest {
     @Test
     void user_needsToAppendToAllStreamsOfThePattern() {
         calls.ok("ERETAIN audit FOREVER");
-        calls.ok("ACL SETUSER team on nopass %R~* ~客户-* ~größe +eretain");
+        calls.ok("ACL SETUSER team on nopass %R~* ~客户-* ~größe ~größe~ +eretain +etrim");
         calls.ok("AUTH team any");
 
         for (String words :

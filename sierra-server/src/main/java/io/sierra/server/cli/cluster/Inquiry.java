@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Asks the nodes of a cluster for its status. */
 final class Inquiry {
@@ -27,9 +29,13 @@ final class Inquiry {
      */
     private static final Duration PATIENCE_WITH_OTHERS = Duration.ofSeconds(3);
 
+    private static final Pattern CLOCK_JUMP =
+            Pattern.compile("^retention_clock_jump_ms:(-?[1-9]\\d{0,17})$", Pattern.MULTILINE);
+
     private final RemoteServer server;
     private final Set<Integer> unwritable = new HashSet<>();
     private final Map<Integer, ArchiveUse> archives = new TreeMap<>();
+    private final Map<Integer, Long> clockJumps = new TreeMap<>();
 
     /** Whether the first server gives its TLS address as that for clients; others do so, too. */
     private boolean areClientAddressesTls;
@@ -104,6 +110,14 @@ final class Inquiry {
         return archives;
     }
 
+    /**
+     * The clock jump in milliseconds of each node that waits for {@code ERETAIN CLOCK}, as of its
+     * last answer. A single server is node 0.
+     */
+    Map<Integer, Long> clockJumps() {
+        return clockJumps;
+    }
+
     private Optional<RemoteServer> serverOf(Member member) {
         Contact contact = contactOf(member);
         if (!contact.obstacle().isEmpty()) {
@@ -127,6 +141,10 @@ final class Inquiry {
                                     : unwritable::remove);
             status.ifPresent(of ->
                     archives.compute(of.nodeIndex(), (_, _) -> ArchiveUse.in(info).orElse(null)));
+            Matcher jump = CLOCK_JUMP.matcher(info);
+            clockJumps.compute(
+                    status.map(ClusterStatus::nodeIndex).orElse(0),
+                    (_, _) -> jump.find() ? Long.valueOf(jump.group(1)) : null);
             return status;
         } catch (IllegalArgumentException e) {
             throw new IOException("it tells nothing of a cluster: " + e.getMessage(), e);

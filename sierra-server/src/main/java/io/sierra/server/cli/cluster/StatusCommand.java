@@ -11,9 +11,10 @@ import io.sierra.server.cli.transfer.RemoteCommand;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.Lag;
 import io.sierra.server.info.NextRestart;
+import io.sierra.server.retention.internal.ClockWarning;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -92,12 +93,18 @@ final class StatusCommand extends RemoteCommand {
         if (answer.isEmpty()) {
             out().println(json ? "{}" : alone());
             out().flush();
+            // Programs recognize a single server by the empty JSON object.
+            PrintWriter warnings = json ? err() : out();
+            inquiry.clockJumps()
+                    .values()
+                    .forEach(millis -> warnings.println(ClockWarning.of("this server", millis)));
+            warnings.flush();
             return 0;
         }
         ClusterStatus status = answer.get();
         List<ClusterStatus> answers = inquiry.withOthers(status);
         if (json) {
-            printJson(answers, inquiry.archives(), nextRestart(inquiry, answers));
+            printJson(answers, inquiry, nextRestart(inquiry, answers));
         } else {
             print(inquiry, answers);
         }
@@ -114,6 +121,9 @@ final class StatusCommand extends RemoteCommand {
         long nowMillis = System.currentTimeMillis();
         new StatusReport(answers.getFirst(), answers, spare, inquiry::contactOf, nowMillis)
                 .print(out());
+        inquiry.clockJumps()
+                .forEach((node, millis) ->
+                        out().printf("%n%s%n", ClockWarning.of("node " + node, millis)));
         if (!inquiry.archives().isEmpty()) {
             out().println();
             inquiry.archives()
@@ -219,8 +229,7 @@ final class StatusCommand extends RemoteCommand {
         return server().failure(e);
     }
 
-    private void printJson(
-            List<ClusterStatus> answers, Map<Integer, ArchiveUse> archives, NextRestart next)
+    private void printJson(List<ClusterStatus> answers, Inquiry inquiry, NextRestart next)
             throws JsonProcessingException {
         JsonMapper mapper = JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
         ObjectNode report = mapper.valueToTree(answers.getFirst());
@@ -234,8 +243,11 @@ final class StatusCommand extends RemoteCommand {
                                         Collectors.toMap(
                                                 ClusterStatus::nodeIndex,
                                                 ClusterStatus::conflicts))));
-        if (!archives.isEmpty()) {
-            report.set("archiveByNode", mapper.valueToTree(archives));
+        if (!inquiry.archives().isEmpty()) {
+            report.set("archiveByNode", mapper.valueToTree(inquiry.archives()));
+        }
+        if (!inquiry.clockJumps().isEmpty()) {
+            report.set("clockJumpMillisByNode", mapper.valueToTree(inquiry.clockJumps()));
         }
         report.put("restart", next.answer().word());
         report.put("restartReason", next.reason());

@@ -1,6 +1,5 @@
 package io.sierra.server.commands.events;
 
-import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
@@ -9,26 +8,25 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadFailures;
-import io.sierra.server.resp.RespWriter;
 import io.sierra.server.retention.Retention;
 import io.sierra.server.retention.RetentionException;
 import io.sierra.server.retention.Rule;
 import io.sierra.server.retention.RuleReport;
+import io.sierra.server.retention.internal.PolicyPreview;
+import io.sierra.server.retention.internal.PolicyVisibility;
+import io.sierra.storage.age.SegmentAges;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ERETAIN [<stream_id|prefix*> [ALL] DAYS <n> | EVENTS <n> | FOREVER | ASKED | REMOVE]}:
- * sets how long the events of streams stay, or lists the rules. {@code ERETAIN CLOCK <time>
+ * {@code ERETAIN [<stream_id|prefix*> [ALL] DAYS <n> | EVENTS <n> | FOREVER | ASKED | REMOVE
+ * [DRYRUN]]}: sets, removes, previews or lists retention policies. {@code ERETAIN CLOCK <time>
  * [CORRECTED]} confirms the time of this node.
  */
 public final class RetainCommand implements ServerCommand {
     private static final String KINDS = "DAYS, EVENTS, FOREVER, ASKED or REMOVE";
-    private static final int FIELDS = 5;
 
     /** Work that may wait, and returns the rest for the event loop. */
     private interface Work {
@@ -44,7 +42,7 @@ public final class RetainCommand implements ServerCommand {
     public Request parse(Words words, Client client) {
         Work work;
         try {
-            work = words.atEnd() ? retention -> list(retention, client) : change(words, client);
+            work = words.atEnd() ? list(client) : change(words, client);
         } catch (IllegalArgumentException e) {
             throw Words.because(String.valueOf(e.getMessage()));
         }
@@ -57,42 +55,44 @@ public final class RetainCommand implements ServerCommand {
             return confirmTime(words, client);
         }
         Rule.requireValid(pattern);
-        requireRight(client.access().limits(), pattern);
-        String user = client.access().userName();
+        User limits = client.access().limits();
+        PolicyPermissions.requireAppend(limits, pattern);
         boolean isForAll = words.takeKeyword("ALL");
-        if (words.takeKeyword("REMOVE")) {
-            words.requireEnd();
+        Rule rule = words.takeKeyword("REMOVE") ? null : takeRule(pattern, words);
+        boolean isDryRun = words.takeKeyword("DRYRUN");
+        isForAll = isForAll || words.takeKeyword("ALL");
+        isDryRun = isDryRun || words.takeKeyword("DRYRUN");
+        words.requireEnd();
+        // REMOVE can delete, too: it exposes the streams to a shorter pattern.
+        if (rule == null || rule.keep() != Rule.Keep.FOREVER) {
+            PolicyPermissions.requireTrim(limits, pattern);
+        }
+        PolicyVisibility visibility = new PolicyVisibility(limits);
+        if (isDryRun) {
             return retention -> {
-                retention.remove(pattern, user);
-                return client::replyOk;
+                PolicyPreview preview =
+                        rule == null
+                                ? retention.previewRemove(pattern, visibility)
+                                : retention.previewSet(rule, visibility);
+                return () -> PolicyReplies.writePreview(preview, client.reply());
             };
         }
-        Rule rule = takeRule(pattern, words);
-        isForAll = isForAll || words.takeKeyword("ALL");
-        words.requireEnd();
-        if (pattern.equals(Rule.EVERYTHING) && !isForAll) {
+        if (rule != null && pattern.equals(Rule.EVERYTHING) && !isForAll) {
             return retention -> {
                 throw Words.because(
                         "pattern * is for all streams, and %s: if that is meant, put ALL after it"
-                                .formatted(retention.lossBy(rule)));
+                                .formatted(retention.lossBy(rule, visibility)));
             };
         }
+        String user = client.access().userName();
         return retention -> {
-            retention.set(rule, user);
+            if (rule == null) {
+                retention.remove(pattern, user);
+            } else {
+                retention.set(rule, user);
+            }
             return client::replyOk;
         };
-    }
-
-    /** Refuses a user who could not trim all these streams by hand; null has no limits. */
-    private static void requireRight(@Nullable User limits, String pattern) {
-        if (!pattern.endsWith("*")) {
-            StreamOrder.requireRight(limits, StreamId.of(pattern));
-        } else if (limits != null
-                && !limits.mayAppendToAllWith(
-                        pattern.substring(0, pattern.length() - 1)
-                                .getBytes(StandardCharsets.UTF_8))) {
-            throw new RefusedException(StreamOrder.NO_RIGHT);
-        }
     }
 
     /** Whether a rule follows: a stream may be called CLOCK. */
@@ -106,6 +106,8 @@ public final class RetainCommand implements ServerCommand {
         long millis = words.takeTime("CLOCK");
         boolean wasWrong = words.takeKeyword("CORRECTED");
         words.requireEnd();
+        // It resumes the DAYS policies of all streams.
+        PolicyPermissions.requireTrim(client.access().limits(), Rule.EVERYTHING);
         return retention -> {
             retention.confirmTime(millis, wasWrong);
             return client::replyOk;
@@ -146,32 +148,13 @@ public final class RetainCommand implements ServerCommand {
         };
     }
 
-    private static Runnable list(Retention retention, Client client)
-            throws IOException, RetentionException {
-        List<RuleReport> reports = retention.list();
-        return () -> {
-            RespWriter out = client.reply();
-            out.arrayHeader(reports.size());
-            reports.forEach(report -> write(report, out));
+    private static Work list(Client client) {
+        PolicyVisibility visibility = new PolicyVisibility(client.access().limits());
+        SegmentAges ages = client.node().ages();
+        return retention -> {
+            List<RuleReport> reports = retention.list(visibility);
+            long jumpMillis = ages == null ? 0 : ages.watch().jumpMillis();
+            return () -> PolicyReplies.writeList(reports, visibility, jumpMillis, client.reply());
         };
-    }
-
-    private static void write(RuleReport report, RespWriter out) {
-        Rule rule = report.rule();
-        out.mapHeader(FIELDS);
-        out.bulk("pattern");
-        out.bulk(rule.pattern().getBytes(StandardCharsets.UTF_8));
-        out.bulk("keep");
-        out.bulk(rule.keep().text());
-        out.bulk("count");
-        if (rule.keep().hasCount()) {
-            out.integer(rule.count());
-        } else {
-            out.nullValue();
-        }
-        out.bulk("gone");
-        out.integer(report.gone());
-        out.bulk("oldest");
-        report.oldestMillis().ifPresentOrElse(out::integer, out::nullValue);
     }
 }

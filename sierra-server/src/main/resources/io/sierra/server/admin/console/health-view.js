@@ -179,6 +179,10 @@ function notesOf(fields, number, nodes) {
         const seconds = number(`cluster_wrong_clock_${id}`) / 1000;
         return `The clock of node ${id} is ${Math.abs(seconds).toFixed(1)} s ${seconds > 0 ? 'ahead of' : 'behind'} those of the others.`;
     }));
+    if (number('retention_clock_jump_ms') !== 0) {
+        notes.push('DAYS policies are paused on this node: its clock jumped by more than a day, or it was stopped for that long. '
+            + "Check its clock, then send ERETAIN CLOCK <today's date in UTC> to this node.");
+    }
     if (fields.get('index_last_error')) {
         notes.push(`An index cannot be written: ${fields.get('index_last_error')}`);
     }

@@ -19,6 +19,7 @@ export class RetentionView {
     #repetition = new Repetition(() => this.#look(), LOOK_MILLIS);
     #said = element('p', {class: 'said', role: 'status'});
     #untrimmed = element('p', {class: 'warning untrimmed', hidden: true});
+    #paused = element('p', {class: 'warning paused', hidden: true});
     #none = emptiness('No rules', element('p', {}, 'Events stay until somebody trims their stream.'));
     #rules = new Table('Rules', ['Streams', 'Keep', ['Events gone'], 'Oldest event', 'Change']);
     #pattern = nameInput({name: 'pattern', required: true, placeholder: 'telemetry-*'});
@@ -33,12 +34,11 @@ export class RetentionView {
         this.#session = session;
         this.#form = element('form', {class: 'rule', hidden: true, 'aria-label': 'New rule', submit: (event) => {
             event.preventDefault();
-            this.#problem.replaceChildren();
-            this.#askToAdd().catch((problem) => this.#problem.replaceChildren(failure(problem)));
+            this.#showFailureOf(this.#askToAdd());
         }}, field('Stream, or a prefix and *', this.#pattern), field('Keep', this.#kind), this.#countField,
             element('button', {}, 'Add rule …'));
         this.element = element('section', {class: 'page', 'aria-labelledby': 'retention-title'},
-            element('h1', {id: 'retention-title'}, 'Retention'), this.#said, this.#untrimmed,
+            element('h1', {id: 'retention-title'}, 'Retention'), this.#said, this.#paused, this.#untrimmed,
             this.#none, this.#rules.element, this.#form, this.#problem);
         this.#none.hidden = true;
         this.#showKind();
@@ -51,6 +51,11 @@ export class RetentionView {
 
     close() {
         this.#repetition.stop();
+    }
+
+    #showFailureOf(asking) {
+        this.#problem.replaceChildren();
+        asking.catch((problem) => this.#problem.replaceChildren(failure(problem)));
     }
 
     #showKind() {
@@ -67,11 +72,14 @@ export class RetentionView {
             const gone = this.#known.reduce((sum, rule) => sum + Number(rule.gone), 0);
             this.#said.textContent = this.#known.length === 0 ? ''
                 : `${counted(this.#known.length, 'rule')}, ${counted(gone, 'event')} gone. For each stream the longest pattern counts.`;
+            const warning = this.#known.find((rule) => rule.warning)?.warning;
+            this.#paused.hidden = !warning;
+            this.#paused.textContent = warning ? `${text(warning)}.` : '';
             this.#none.hidden = this.#known.length > 0;
             this.#form.hidden = false;
-            this.#rules.show(this.#known.map((rule) => [element('bdi', {}, rule.pattern), keptBy(rule), count(rule.gone),
-                rule.oldest === null ? '' : time(rule.oldest),
-                element('button', {type: 'button', class: 'link', click: () => this.#askToRemove(rule.pattern)}, 'Remove …')]));
+            this.#rules.show(this.#known.map((rule) => [element('bdi', {}, rule.pattern), keptBy(rule),
+                rule.gone === null ? '' : count(rule.gone), rule.oldest === null ? '' : time(rule.oldest),
+                element('button', {type: 'button', class: 'link', click: () => this.#showFailureOf(this.#askToRemove(rule.pattern))}, 'Remove …')]));
             await this.#showUntrimmed();
         } catch (problem) {
             this.#said.replaceChildren(failure(problem, () => this.#look()));
@@ -92,13 +100,13 @@ export class RetentionView {
         const words = [rule.keep.toUpperCase(), ...rule.count === null ? [] : [rule.count]];
         const earlier = this.#known.find((other) => other.pattern === pattern);
         const isForAll = pattern === EVERYTHING;
-        const loss = isForAll ? await this.#lossOfAll(words) : null;
+        const preview = await this.#session.call('ERETAIN', pattern, ...words, 'DRYRUN');
         const show = () => question.show(isForAll ? 'Add a rule for all streams?' : 'Add this rule?', 'Add rule', typed.value === pattern);
         const typed = nameInput({name: 'confirmed', input: show});
         const question = new Question([
             element('p', {}, named(pattern), ` is to keep ${keptBy(rule)}`, earlier ? `, and no longer ${keptBy(earlier)}.` : '.',
                 rule.keep === 'forever' ? '' : ' All other events go, also those that are there now, and cannot be brought back.'),
-            loss && element('p', {class: 'warning'}, loss),
+            previewOf(preview, rule),
             upgradeNote(this.#known.length === 0),
             field('The pattern, to confirm', typed)], async () => {
             await this.#session.call('ERETAIN', pattern, ...isForAll ? ['ALL'] : [], ...words);
@@ -108,27 +116,41 @@ export class RetentionView {
         show();
     }
 
-    /** Without the word ALL the server refuses, and says how much would go. */
-    async #lossOfAll(words) {
-        return this.#session.call('ERETAIN', EVERYTHING, ...words).then(() => null, (problem) => {
-            const numbers = /is for all streams, and (.*): if that is meant/.exec(problem.message);
-            if (numbers === null) {
-                throw problem;
-            }
-            return `The server says: ${numbers[1]}.`;
-        });
-    }
-
-    #askToRemove(pattern) {
-        const next = this.#known.filter((other) => other.pattern !== pattern && other.pattern.endsWith('*')
+    async #askToRemove(pattern) {
+        const preview = await this.#session.call('ERETAIN', pattern, 'REMOVE', 'DRYRUN');
+        const ofBaseStream = this.#known.find((other) => `${other.pattern}~` === pattern);
+        const next = ofBaseStream ?? this.#known.filter((other) => other.pattern !== pattern && other.pattern.endsWith('*')
             && pattern.startsWith(other.pattern.slice(0, -1))).toSorted((a, b) => b.pattern.length - a.pattern.length)[0];
         new Question([element('p', {}, 'What has gone does not come back. From now on ', named(pattern),
             ...next ? [' follows the rule ', named(next.pattern), `, which keeps ${keptBy(next)}`,
-                next.keep === 'forever' ? '.' : ': all other events go for good.'] : [' keeps all events.'])], async () => {
+                next.keep === 'forever' ? '.' : ': all other events go for good.'] : [' keeps all events.']),
+        previewOf(preview, next)], async () => {
             await this.#session.call('ERETAIN', pattern, 'REMOVE');
             await this.#look();
         }).show('Remove this rule?', 'Remove rule');
     }
+}
+
+/**
+ * Describes the reply of a dry run.
+ *
+ * @param policy that the streams would follow; undefined if there is none
+ */
+function previewOf({matched, streams, events, oldest, newest, sample, complete}, policy) {
+    const atLeast = complete ? '' : 'at least ';
+    const parts = [`Dry run: the change applies to ${atLeast}${counted(matched, 'stream')}. `];
+    if (events > 0) {
+        parts.push(`It deletes ${atLeast}${counted(events, 'event')} of ${counted(streams, 'stream')}`,
+            policy?.keep === 'days' ? `, each once it has been stored for ${counted(policy.count, 'day')}` : '',
+            oldest === null ? '' : `, dated ${time(oldest)} to ${time(newest)}`, ': ',
+            ...sample.flatMap((name, i) => [i === 0 ? '' : ', ', named(text(name))]), streams > sample.length ? ' and others.' : '.');
+    } else {
+        parts.push(policy?.keep === 'asked' ? 'It deletes events only when XADD asks for it.' : 'No event was found that it deletes.');
+    }
+    if (!complete) {
+        parts.push(' Not all streams could be examined.');
+    }
+    return element('p', {class: events > 0 || !complete ? 'preview warning' : 'preview'}, parts);
 }
 
 function keptBy({keep, count: number}) {

@@ -43,11 +43,15 @@ export class TrimButton {
         const first = Number(life.first_version ?? end);
         const show = () => {
             const isAll = extent.value === 'all';
-            const going = before() - first;
+            // The server would delete every event, and such a number is usually a timestamp.
+            const isBeyondEnd = extent.value === 'before' && Number(number.value) > end;
+            const going = isBeyondEnd ? 0 : before() - first;
             const events = counted(going, 'event');
             numberField.hidden = isAll;
             numberField.firstChild.textContent = extent.value === 'keep' ? 'Events to keep' : 'First version to keep';
-            loss.replaceChildren(...going === 0 && !isAll ? ['Nothing goes.'] : lossOf(target.stream, first, before(), end, isAll));
+            loss.className = isBeyondEnd ? 'warning' : '';
+            loss.replaceChildren(...isBeyondEnd ? [`The stream ends at version ${end - 1}. Enter a version, not a timestamp.`]
+                : going === 0 && !isAll ? ['Nothing goes.'] : lossOf(target.stream, first, before(), end, isAll));
             question.show(going === 0 && !isAll ? 'Trim this stream?' : `Trim ${events} for good?`, `Trim ${events}`,
                 typed.value === target.stream && (going > 0 || isAll));
         };

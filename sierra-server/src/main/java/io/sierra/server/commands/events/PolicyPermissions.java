@@ -1,0 +1,56 @@
+package io.sierra.server.commands.events;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.access.User;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.storage.internal.SnapshotStreams;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The permissions for {@code ERETAIN}: a policy must not delete what its author may not trim. The
+ * checks never look at the store, so a rejection reveals nothing about it. A null user has no
+ * restrictions.
+ */
+final class PolicyPermissions {
+    private static final String TRIM_COMMAND = "etrim";
+
+    private PolicyPermissions() {}
+
+    /** Rejects a user who may not append to every stream that a pattern names. */
+    static void requireAppend(@Nullable User user, String pattern) {
+        if (user == null) {
+            return;
+        }
+        boolean isAllowed =
+                pattern.endsWith("*")
+                        ? user.mayAppendToAllWith(
+                                pattern.substring(0, pattern.length() - 1).getBytes(UTF_8))
+                        : user.mayAppendTo(StreamId.of(pattern));
+        if (!isAllowed) {
+            throw new RefusedException(StreamOrder.NO_RIGHT);
+        }
+    }
+
+    /** Rejects a user who may not trim every stream of a pattern, and their future snapshots. */
+    static void requireTrim(@Nullable User user, String pattern) {
+        if (user == null) {
+            return;
+        }
+        requireAppend(user, pattern);
+        if (!user.mayRun(TRIM_COMMAND)) {
+            throw new RefusedException(
+                    ("NOPERM User %s has no permissions to run the '%s' command, which this change"
+                                    + " needs because it can delete events")
+                            .formatted(user.name(), TRIM_COMMAND));
+        }
+        StreamId snapshots =
+                pattern.endsWith("*") ? null : SnapshotStreams.of(StreamId.of(pattern));
+        if (snapshots != null && !user.mayAppendTo(snapshots)) {
+            throw new RefusedException(
+                    "%s: the policy also applies to the snapshots in %s"
+                            .formatted(StreamOrder.NO_RIGHT, snapshots));
+        }
+    }
+}

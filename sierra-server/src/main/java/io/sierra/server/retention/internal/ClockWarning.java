@@ -1,0 +1,26 @@
+package io.sierra.server.retention.internal;
+
+import java.util.concurrent.TimeUnit;
+
+/** The message for a node whose {@code DAYS} policies wait for {@code ERETAIN CLOCK}. */
+public final class ClockWarning {
+    private ClockWarning() {}
+
+    /**
+     * Describes the cause and the remedy. It suggests no date, because the clock may be wrong.
+     *
+     * @param node such as {@code node 2} or {@code this node}
+     * @param jumpMillis negative if the clock went back
+     */
+    public static String of(String node, long jumpMillis) {
+        long hours = TimeUnit.MILLISECONDS.toHours(Math.abs(jumpMillis));
+        String cause =
+                jumpMillis < 0
+                        ? "its clock went back by %d hours".formatted(hours)
+                        : "its clock jumped by %d hours, or it was stopped for that long"
+                                .formatted(hours);
+        return ("DAYS policies are paused on %s: %s. Check its clock, then send"
+                        + " ERETAIN CLOCK <today's date in UTC> to %s")
+                .formatted(node, cause, node);
+    }
+}

@@ -1,0 +1,48 @@
+package io.sierra.server.retention.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.access.User;
+import io.sierra.storage.internal.SnapshotStreams;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a user may learn about retention policies and their streams.
+ *
+ * @param user null for a user without restrictions
+ */
+public record PolicyVisibility(@Nullable User user) {
+    public static final PolicyVisibility UNRESTRICTED = new PolicyVisibility(/* user= */ null);
+
+    public boolean sees(StreamId stream) {
+        return user == null || user.sees(stream);
+    }
+
+    /** Whether the user may read every stream to which a pattern can apply, snapshots included. */
+    public boolean seesAllOf(String pattern) {
+        if (pattern.endsWith("*")) {
+            return user == null || user.seesAllWith(prefixOf(pattern));
+        }
+        StreamId stream = StreamId.of(pattern);
+        StreamId snapshots = SnapshotStreams.of(stream);
+        return sees(stream) && (snapshots == null || sees(snapshots));
+    }
+
+    /**
+     * Whether a pattern covers names that the user may read, and reveals no other name. A mere
+     * overlap is not enough: {@code *-public} overlaps every prefix.
+     */
+    public boolean seesPattern(String pattern) {
+        if (!pattern.endsWith("*")) {
+            return sees(StreamId.of(pattern));
+        }
+        return user == null
+                || user.seesAllWith(prefixOf(pattern))
+                || user.hasReadPatternWithin(prefixOf(pattern));
+    }
+
+    private static byte[] prefixOf(String pattern) {
+        return pattern.substring(0, pattern.length() - 1).getBytes(UTF_8);
+    }
+}

@@ -1,0 +1,97 @@
+package io.sierra.server.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.testing.Reply;
+import io.sierra.testing.IntegrationTest;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What restricted users may change and see with {@code ERETAIN}. */
+@IntegrationTest
+class RetainPermissionsTest extends OneNodeTest {
+    private static final List<String> DELETING = List.of("DAYS 1", "EVENTS 1", "ASKED", "REMOVE");
+
+    private void logInWith(String permissions) {
+        calls.ok("AUTH default any");
+        calls.ok("ACL SETUSER team reset on nopass " + permissions);
+        calls.ok("AUTH team any");
+    }
+
+    private List<String> listedPatterns() {
+        return calls.ok("ERETAIN").elements().stream().map(p -> p.get("pattern").text()).toList();
+    }
+
+    @Test
+    void changeThatCanDelete_needsEtrim() {
+        calls.ok("ERETAIN t-* DAYS 30");
+        logInWith("~* +@all -etrim");
+
+        for (String change : DELETING) {
+            assertThat(calls.error("ERETAIN t-* " + change)).startsWith("NOPERM").contains("etrim");
+            assertThat(calls.error("ERETAIN t-* " + change + " DRYRUN")).startsWith("NOPERM");
+        }
+        calls.ok("ERETAIN t-* FOREVER");
+    }
+
+    @Test
+    void changeThatCanDelete_needsTheSnapshots() {
+        logInWith("~t-1 +eretain +etrim");
+        calls.ok("ERETAIN t-1 FOREVER");
+        for (String change : DELETING) {
+            assertThat(calls.error("ERETAIN t-1 " + change)).startsWith("NOPERM").endsWith("t-1~");
+        }
+
+        logInWith("~t-1 ~t-1~ +eretain +etrim");
+        DELETING.forEach(change -> calls.ok("ERETAIN t-1 " + change));
+    }
+
+    @Test
+    void clock_needsEtrimAndAllStreams() {
+        String confirmation = "ERETAIN CLOCK " + clock.millis();
+        for (String permissions : List.of("~* +eretain", "%R~* ~t-* +eretain +etrim")) {
+            logInWith(permissions);
+            assertThat(calls.error(confirmation)).startsWith("NOPERM");
+        }
+
+        logInWith("%W~* +eretain +etrim");
+        calls.ok(confirmation);
+    }
+
+    @Test
+    void list_showsOnlyPoliciesOfReadableStreams() {
+        calls.ok("EAPPEND hr-miller Decided TIMESTAMP 1000");
+        calls.ok("EAPPEND secret Decided TIMESTAMP 1000");
+        calls.ok("EAPPEND shop-1 Paid TIMESTAMP 2000");
+        calls.ok("EAPPEND news-public Posted TIMESTAMP 3000");
+        for (String pattern : List.of("hr-*", "hr-miller", "news-*", "s*", "shop-2", "shop-a*")) {
+            calls.ok("ERETAIN " + pattern + " FOREVER");
+        }
+
+        logInWith("%R~shop-* %W~hr-* +eretain");
+        assertThat(listedPatterns()).containsExactly("s*", "shop-2", "shop-a*");
+        List<Reply> policies = calls.ok("ERETAIN").elements();
+        assertThat(policies.getFirst().get("oldest").number()).isEqualTo(2000);
+        assertThat(policies.getFirst().get("gone").isNull()).isTrue();
+        assertThat(policies.getLast().get("gone").number()).isZero();
+
+        logInWith("%R~*-public +eretain");
+        assertThat(listedPatterns()).containsExactly("news-*");
+    }
+
+    @Test
+    void dryRunAndErrors_excludeHiddenStreams() throws Exception {
+        calls.append("hr-miller", 5);
+        calls.append("shop-1", 2);
+        calls.ok("ERETAIN hr-jones FOREVER");
+        logInWith("%W~* %R~shop-* +eretain +etrim");
+
+        assertThat(calls.error("ERETAIN * DAYS 1")).contains(" 2 events of 1 stream ");
+        Reply all = calls.ok("ERETAIN * DAYS 1 DRYRUN");
+        assertThat(all.get("matched").number()).isEqualTo(1);
+        assertThat(all.get("sample").elements()).extracting(Reply::text).containsExactly("shop-1");
+        assertThat(calls.ok("ERETAIN hr-miller DAYS 1 DRYRUN"))
+                .isEqualTo(calls.ok("ERETAIN hr-nobody DAYS 1 DRYRUN"));
+        assertThat(calls.error("ERETAIN hr-jones REMOVE DRYRUN")).startsWith("NOTFOUND");
+    }
+}
