@@ -26,7 +26,7 @@ fill() {
   stop # which seals the segment
   cp -a "$work/plain" "$work/archived"
   mkdir "$work/archive" && touch "$work/archive/sierradb-archive"
-  SIERRA_ARCHIVE_DIRECTORY=$work/archive SIERRA_ARCHIVE_AFTER_DAYS=0 serve "$work/archived"
+  SIERRA_ARCHIVE_DIRECTORY=$work/archive SIERRA_ARCHIVE_AFTER_DAYS=0 SIERRA_ARCHIVE_GRACE_SECONDS=0 serve "$work/archived"
   while [ -n "$(find "$work/archived" -name data.evts -type f -size +1M)" ]; do sleep 1; done
   stop
 }

@@ -1,6 +1,7 @@
 # An example for Prometheus: the nodes of a cluster, whose network.admin_address it reaches.
 global:
   scrape_interval: 15s
+  evaluation_interval: 15s
 
 rule_files:
   - sierradb.rules.yml

@@ -191,13 +191,13 @@ tests:
     input_series:
       - {series: 'sierradb_archive_failing{job="sierradb", instance="a"}', values: "0x10 1x30"}
     alert_rule_test:
-      - {eval_time: 20m, alertname: SierraDBArchiveFailing}
-      - eval_time: 30m
+      - {eval_time: 10m, alertname: SierraDBArchiveFailing}
+      - eval_time: 11m
         alertname: SierraDBArchiveFailing
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, instance: a}
             exp_annotations:
-              summary: "the archive of a is away or takes no more"
+              summary: "the archive of a is away, hangs or takes no more"
               description: "Old events may not be readable, and the disk fills. INFO persistence says why in archive_last_error."
 
   - name: a group has set streams aside

@@ -196,12 +196,12 @@ groups:
           summary: "{{ $value }} erasures wait for {{ $labels.instance }}, which cannot go on with them"
           description: "What was erased is still in its files. EERASED says why in waits_for."
 
+      # No "for": the server already waits 45 seconds before it reports an archive that hangs.
       - alert: SierraDBArchiveFailing
         expr: sierradb_archive_failing == 1
-        for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "the archive of {{ $labels.instance }} is away or takes no more"
+          summary: "the archive of {{ $labels.instance }} is away, hangs or takes no more"
           description: "Old events may not be readable, and the disk fills. INFO persistence says why in archive_last_error."
 
       - alert: SierraDBClockInDoubt

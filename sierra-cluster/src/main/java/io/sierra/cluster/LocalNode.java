@@ -29,6 +29,7 @@ import io.sierra.storage.bucket.BucketStatus;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.DamageListener;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexStatus;
@@ -197,9 +198,18 @@ public final class LocalNode implements Node {
         scrubber = new Scrubber(options.directory(), store, scrub);
     }
 
-    /** Starts to move old segments in the background. To be called once. */
+    /** Starts to move old segments, with a grace period of one minute. To be called once. */
     public void startArchive(ArchiveOptions archive) {
-        Archiver started = new Archiver(store, device, archive, InstantSource.system());
+        startArchive(archive, ArchiveTiming.DEFAULT.grace());
+    }
+
+    /**
+     * Starts to move old segments in the background. To be called once.
+     *
+     * @param grace time for which a local file is kept after its copy has been verified
+     */
+    public void startArchive(ArchiveOptions archive, Duration grace) {
+        Archiver started = new Archiver(store, device, archive, InstantSource.system(), grace);
         archiver = started;
         started.start();
     }

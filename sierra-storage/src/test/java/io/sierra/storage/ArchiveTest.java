@@ -116,7 +116,8 @@ final class ArchiveTest {
     }
 
     private Archiver newArchiver() throws IOException {
-        return new Archiver(store, device, new ArchiveOptions(MOUNT, AFTER), () -> now);
+        return new Archiver(
+                store, device, new ArchiveOptions(MOUNT, AFTER), () -> now, Duration.ZERO);
     }
 
     private void start() throws IOException {

@@ -112,7 +112,12 @@ final class MissingMountTest {
             background.settle(100);
             ArchiveOptions options =
                     new ArchiveOptions(home.resolve("mount").toString(), Duration.ZERO);
-            new Archiver(store, FileDevice.open(original), options, InstantSource.system())
+            new Archiver(
+                            store,
+                            FileDevice.open(original),
+                            options,
+                            InstantSource.system(),
+                            Duration.ZERO)
                     .moveWhatIsDue();
             assertThat(store.bucket(0).archive().segments()).isEqualTo(3);
         }

@@ -87,7 +87,12 @@ final class StoredLogTest {
                     nowMillis++;
                 }
             }
-            new Archiver(replica.store(), disk, new ArchiveOptions("/mnt", Duration.ZERO), clock)
+            new Archiver(
+                            replica.store(),
+                            disk,
+                            new ArchiveOptions("/mnt", Duration.ZERO),
+                            clock,
+                            Duration.ZERO)
                     .moveWhatIsDue();
             assertThat(bucket.archive().has(0)).isTrue();
             StoredLog log = new StoredLog(0, bucket, /* recentBytes= */ 0);

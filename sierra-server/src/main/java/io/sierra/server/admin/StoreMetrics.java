@@ -52,7 +52,7 @@ final class StoreMetrics {
     private static void archive(Families out, ArchiveStatus archive) {
         out.gauge(
                 "archive_failing",
-                "1 while the archive is away or a segment cannot be moved there, else 0.",
+                "1 while the archive is away or hangs, or a segment cannot be moved there, else 0.",
                 archive.problem().isEmpty() ? 0 : 1);
 
         out.gauge("archive_bytes", "Segments in the archive.", archive.archivedBytes());

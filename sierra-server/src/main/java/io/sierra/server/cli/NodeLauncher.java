@@ -11,6 +11,7 @@ import io.sierra.server.admin.AdminListener;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.config.Settings;
+import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.server.connection.DefaultProtocol;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.connection.TlsEntrance;
@@ -66,7 +67,8 @@ final class NodeLauncher implements ServerLauncher {
     }
 
     @Override
-    public RunningServer launch(Settings settings) {
+    public RunningServer launch(ServerConfig config) {
+        Settings settings = config.settings();
         FrontEndOptions frontEnd = frontEndOptions(settings);
         tellOfLimits(settings.limits(), frontEnd);
         TlsEntrance tls = TlsSetup.of(settings.tls());
@@ -82,7 +84,7 @@ final class NodeLauncher implements ServerLauncher {
                             node,
                             SierraServer.start(node, frontEnd, access, tls, retention));
             node.startScrub(scrubOptions(settings));
-            node.startArchive(archiveOptions(settings.archive()));
+            node.startArchive(archiveOptions(settings.archive()), config.archiveGrace());
             return running;
         } catch (IOException e) {
             node.close();

@@ -5,6 +5,7 @@ import io.sierra.server.config.Host;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.config.Settings;
 import io.sierra.server.config.SettingsLoader;
+import io.sierra.server.config.internal.ServerConfig;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -40,17 +41,17 @@ final class ServerCommand {
 
     /** Runs a server once; returns false if it has to be started again. */
     private boolean runUntilStopped(ServerArguments arguments) throws Exception {
-        SettingsLoader.Loaded loaded =
-                SettingsLoader.load(host, arguments.configFile(), arguments.settings());
-        Settings settings = loaded.settings();
+        ServerConfig config =
+                SettingsLoader.loadConfig(host, arguments.configFile(), arguments.settings());
+        Settings settings = config.settings();
         if (settings.logFormat() == Settings.LogFormat.JSON) {
             Logging.useJson();
         }
         Logging.apply(arguments.log());
-        loaded.warnings().forEach(LOG::warn);
+        config.warnings().forEach(LOG::warn);
         warnOfLazySync(settings.sync());
 
-        try (RunningServer server = launcher.launch(settings)) {
+        try (RunningServer server = launcher.launch(config)) {
             LOG.info("{}", readyLine(settings, server));
             ServiceManager.reportReady(host.environment());
             server.onRestartNeeded(() -> stopSignal.receive(RESTART));

@@ -1,7 +1,7 @@
 package io.sierra.server.cli;
 
 import io.sierra.server.cli.tool.CommandFailedException;
-import io.sierra.server.config.Settings;
+import io.sierra.server.config.internal.ServerConfig;
 import java.net.InetSocketAddress;
 
 /** Starts a server. Separates the command line from all that it starts. */
@@ -15,7 +15,7 @@ interface ServerLauncher {
      *
      * @throws CommandFailedException if that is impossible; nothing is left behind then
      */
-    RunningServer launch(Settings settings);
+    RunningServer launch(ServerConfig config);
 
     interface RunningServer extends AutoCloseable {
 

@@ -2,7 +2,7 @@ package io.sierra.server.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.server.config.Settings;
+import io.sierra.server.config.internal.ServerConfig;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -52,8 +52,8 @@ final class TrainingRun implements ServerLauncher {
     }
 
     @Override
-    public RunningServer launch(Settings settings) {
-        RunningServer running = server.launch(settings);
+    public RunningServer launch(ServerConfig config) {
+        RunningServer running = server.launch(config);
         try {
             talkTo(running.address());
         } catch (IOException e) {

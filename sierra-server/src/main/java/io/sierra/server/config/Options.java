@@ -64,6 +64,8 @@ final class Options {
             option("archive.directory", pathOrNone(), "");
     static final Option<Integer> ARCHIVE_AFTER_DAYS =
             option("archive.after_days", integer(0, 36_500, "days"), "90");
+    static final Option<Integer> ARCHIVE_GRACE_SECONDS =
+            option("archive.grace_seconds", integer(0, 86_400, "seconds"), "60");
 
     static final Option<Optional<Integer>> BUCKET_COUNT =
             option("bucket.count", autoOr(integer(1, MAX_COUNT, "")), AUTO);

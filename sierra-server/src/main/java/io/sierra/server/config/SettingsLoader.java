@@ -1,8 +1,10 @@
 package io.sierra.server.config;
 
+import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.server.text.DidYouMean;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -51,6 +53,14 @@ public final class SettingsLoader {
      */
     public static Loaded load(Host host, @Nullable Path configFile, Map<String, String> flags)
             throws SettingsException {
+        ServerConfig config = loadConfig(host, configFile, flags);
+        return new Loaded(config.settings(), config.warnings());
+    }
+
+    /** Like {@link #load}, with the settings that {@link Settings} has no component for. */
+    public static ServerConfig loadConfig(
+            Host host, @Nullable Path configFile, Map<String, String> flags)
+            throws SettingsException {
         SettingsLoader loader = new SettingsLoader(host);
         loader.gather(loader.readFile(configFile, flags), flags);
         loader.reportUnknownKeys();
@@ -60,7 +70,10 @@ public final class SettingsLoader {
             throw new SettingsException(loader.problems);
         }
         loader.warnOfUnusedKeys(settings);
-        return new Loaded(settings, List.copyOf(loader.warnings));
+        return new ServerConfig(
+                settings,
+                loader.warnings,
+                Duration.ofSeconds(parsed.get(Options.ARCHIVE_GRACE_SECONDS)));
     }
 
     private ConfigFile readFile(@Nullable Path named, Map<String, String> flags) {

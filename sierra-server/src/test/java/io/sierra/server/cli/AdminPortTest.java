@@ -64,14 +64,14 @@ final class AdminPortTest {
         int port = portWithFreeAdminPort();
         Settings settings = settings(Map.of("network.client_address", "127.0.0.1:" + port));
 
-        try (RunningServer server = new NodeLauncher().launch(settings)) {
+        try (RunningServer server = Launches.launch(settings)) {
             assertAnswers(server);
             assertThat(get(port + TO_ADMIN_PORT)).startsWith("HTTP/1.1 200 OK");
         }
         try (ServerSocket _ =
                         new ServerSocket(
                                 port + TO_ADMIN_PORT, 1, InetAddress.getLoopbackAddress());
-                RunningServer server = new NodeLauncher().launch(settings)) {
+                RunningServer server = Launches.launch(settings)) {
             assertAnswers(server);
         }
     }
@@ -89,7 +89,7 @@ final class AdminPortTest {
                                     address));
 
             assertThatExceptionOfType(CommandFailedException.class)
-                    .isThrownBy(() -> new NodeLauncher().launch(settings))
+                    .isThrownBy(() -> Launches.launch(settings))
                     .withMessage(
                             "cannot listen on %s: the address is already in use"
                                     + " (network.admin_address)",
@@ -109,7 +109,7 @@ final class AdminPortTest {
                                 "network.admin_address",
                                 "off"));
 
-        try (RunningServer server = new NodeLauncher().launch(settings)) {
+        try (RunningServer server = Launches.launch(settings)) {
             assertAnswers(server);
             assertThatExceptionOfType(IOException.class)
                     .isThrownBy(() -> get(port + TO_ADMIN_PORT));

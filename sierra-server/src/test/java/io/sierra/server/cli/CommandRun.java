@@ -33,8 +33,9 @@ public record CommandRun(int exitCode, String out, String err) {
     /** Runs a command that starts no server, in this environment. */
     public static CommandRun of(Path home, Map<String, String> environment, String... arguments) {
         ServerLauncher none =
-                settings -> {
-                    throw new CommandFailedException("no server here: " + settings.directory());
+                config -> {
+                    throw new CommandFailedException(
+                            "no server here: " + config.settings().directory());
                 };
         return of(home, environment, none, new StopSignal(), arguments);
     }

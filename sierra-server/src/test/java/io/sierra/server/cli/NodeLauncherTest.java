@@ -52,7 +52,7 @@ final class NodeLauncherTest {
     void launch_freePort_answersClientsAndKeepsTheirEvents() throws Exception {
         Settings settings = settings(Map.of());
 
-        try (var server = new NodeLauncher().launch(settings)) {
+        try (var server = Launches.launch(settings)) {
             try (RespClient client = clientOf(server)) {
                 Reply hello = Reply.parse(client.call("HELLO", "3"));
                 assertThat(hello.get("num_partitions").number()).isEqualTo(6);
@@ -60,7 +60,7 @@ final class NodeLauncherTest {
                 assertThat(appended.map()).isNotEmpty();
             }
         }
-        try (var server = new NodeLauncher().launch(settings)) {
+        try (var server = Launches.launch(settings)) {
             try (RespClient client = clientOf(server)) {
                 assertThat(client.call("ESVER", "s")).isEqualTo(":0\r\n");
             }
@@ -76,7 +76,7 @@ final class NodeLauncherTest {
                                 "SIERRA_DIR",
                                 store.toString()));
         assertThatExceptionOfType(CommandFailedException.class)
-                .isThrownBy(() -> new NodeLauncher().launch(settings))
+                .isThrownBy(() -> Launches.launch(settings))
                 .withMessage(
                         "cannot listen on %s: the address is already in use"
                                 + " (network.client_address)",
@@ -85,7 +85,7 @@ final class NodeLauncherTest {
 
     @Test
     void launch_portInUse_saysSoAndMakesNoStore() throws Exception {
-        try (var server = new NodeLauncher().launch(settings(Map.of()))) {
+        try (var server = Launches.launch(settings(Map.of()))) {
             String address = "127.0.0.1:" + server.address().getPort();
             Path other = directory.resolve("other");
             for (int attempt = 0; attempt < 2; attempt++) {
@@ -99,8 +99,8 @@ final class NodeLauncherTest {
     void launch_portInUse_letsGoOfAnExistingStore() throws Exception {
         Path other = directory.resolve("other");
         Map<String, String> existing = Map.of("SIERRA_DIR", other.toString());
-        new NodeLauncher().launch(settings(existing)).close();
-        try (var server = new NodeLauncher().launch(settings(Map.of()))) {
+        Launches.launch(settings(existing)).close();
+        try (var server = Launches.launch(settings(Map.of()))) {
             String address = "127.0.0.1:" + server.address().getPort();
             for (int attempt = 0; attempt < 2; attempt++) {
                 assertAddressInUse(address, other);
@@ -120,16 +120,16 @@ final class NodeLauncherTest {
                                 other.toString()));
 
         assertThatExceptionOfType(CommandFailedException.class)
-                .isThrownBy(() -> new NodeLauncher().launch(elsewhere))
+                .isThrownBy(() -> Launches.launch(elsewhere))
                 .withMessageStartingWith("cannot listen on 192.0.2.1:9090: ");
         assertThat(other).doesNotExist();
     }
 
     @Test
     void launch_directoryInUse_saysSo() throws Exception {
-        try (var _ = new NodeLauncher().launch(settings(Map.of()))) {
+        try (var _ = Launches.launch(settings(Map.of()))) {
             assertThatExceptionOfType(CommandFailedException.class)
-                    .isThrownBy(() -> new NodeLauncher().launch(settings(Map.of())))
+                    .isThrownBy(() -> Launches.launch(settings(Map.of())))
                     .withMessageStartingWith("cannot open the data in " + directory);
         }
     }
@@ -163,7 +163,7 @@ final class NodeLauncherTest {
     }
 
     private void launchIn(Path path) throws Exception {
-        new NodeLauncher().launch(settings(Map.of("SIERRA_DIR", path.toString())));
+        Launches.launch(settings(Map.of("SIERRA_DIR", path.toString())));
     }
 
     @Test
@@ -317,7 +317,7 @@ final class NodeLauncherTest {
                                     address));
 
             assertThatExceptionOfType(CommandFailedException.class)
-                    .isThrownBy(() -> new NodeLauncher().launch(settings))
+                    .isThrownBy(() -> Launches.launch(settings))
                     .withMessage(
                             "cannot listen on 127.0.0.1:%d: the address is already in use (%s)",
                             port, setting);
@@ -347,13 +347,13 @@ final class NodeLauncherTest {
         for (Map<String, String> created : List.of(automatic, Map.of("SIERRA_BUCKET_COUNT", "3"))) {
             int buckets = created.equals(automatic) ? 1 : 3;
             Settings first = settings(created);
-            try (ServerLauncher.RunningServer _ = new NodeLauncher().launch(first)) {
+            try (ServerLauncher.RunningServer _ = Launches.launch(first)) {
                 assertThat(EventStore.bucketCount(directory)).hasValue(buckets);
             }
             Settings later =
                     settings(Map.of("SIERRA_BUCKET_COUNT", "auto", "SIERRA_THREADS_WRITE", "2"));
             assertThat(later.bucket().count()).isEqualTo(buckets);
-            try (ServerLauncher.RunningServer _ = new NodeLauncher().launch(later)) {
+            try (ServerLauncher.RunningServer _ = Launches.launch(later)) {
                 assertThat(EventStore.bucketCount(directory)).hasValue(buckets);
             }
             deleteDirectory();
@@ -363,17 +363,17 @@ final class NodeLauncherTest {
     @Test
     void automaticBuckets_ofAStoreWithOtherPartitions_areRefusedForThePartitions()
             throws Exception {
-        new NodeLauncher().launch(settings(Map.of("SIERRA_BUCKET_COUNT", "4"))).close();
+        Launches.launch(settings(Map.of("SIERRA_BUCKET_COUNT", "4"))).close();
         Settings fewer =
                 settings(Map.of("SIERRA_BUCKET_COUNT", "auto", "SIERRA_PARTITION_COUNT", "2"));
         assertThatExceptionOfType(CommandFailedException.class)
-                .isThrownBy(() -> new NodeLauncher().launch(fewer))
+                .isThrownBy(() -> Launches.launch(fewer))
                 .withMessageContaining("partition.count = 6");
     }
 
     @Test
     void fixedSettingsThatNobodyHasChosen_areThoseOfTheStore() throws Exception {
-        new NodeLauncher().launch(settings(Map.of())).close();
+        Launches.launch(settings(Map.of())).close();
         Map<String, String> nothing = new HashMap<>();
         nothing.put("SIERRA_DIR", directory.toString());
         nothing.put("SIERRA_NETWORK_CLIENT_ADDRESS", "127.0.0.1:0");
@@ -382,7 +382,7 @@ final class NodeLauncherTest {
         assertThat(settings.partition().count()).isEqualTo(6);
         assertThat(settings.bucket().count()).isEqualTo(2);
         assertThat(settings.segment().sizeBytes()).isEqualTo(128 << 10);
-        new NodeLauncher().launch(settings).close();
+        Launches.launch(settings).close();
 
         Map<String, String> others =
                 Map.of(
@@ -393,7 +393,7 @@ final class NodeLauncherTest {
             Map<String, String> chosen = new HashMap<>(nothing);
             chosen.put(other.getKey(), other.getKey().endsWith("BYTES") ? "1MB" : "3");
             assertThatExceptionOfType(CommandFailedException.class)
-                    .isThrownBy(() -> new NodeLauncher().launch(load(chosen)))
+                    .isThrownBy(() -> Launches.launch(load(chosen)))
                     .withMessageContaining("was created with " + other.getValue());
         }
     }

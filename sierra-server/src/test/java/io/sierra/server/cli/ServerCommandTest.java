@@ -7,6 +7,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.Settings;
+import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.storage.SyncPolicy;
 import io.sierra.testing.IntegrationTest;
 import java.net.InetAddress;
@@ -239,7 +240,8 @@ final class ServerCommandTest {
         return CommandRun.of(home, Map.of(), this::launch, stopSignal, arguments);
     }
 
-    private ServerLauncher.RunningServer launch(Settings settings) {
+    private ServerLauncher.RunningServer launch(ServerConfig config) {
+        Settings settings = config.settings();
         calls.add("launch");
         launched.add(settings);
         return new ServerLauncher.RunningServer() {

@@ -3,6 +3,7 @@ package io.sierra.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.bucket.internal.ArchiveTiming;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -331,6 +332,19 @@ final class SettingsLoaderTest {
         host.environment.put("SIERRA_PARTITION.COUNT", "5");
         assertThat(host.failure())
                 .contains("SIERRA_PARTITION.COUNT and SIERRA_PARTITION_COUNT are the same setting");
+    }
+
+    @Test
+    void archiveGrace_isOneMinuteUnlessSet() throws Exception {
+        assertThat(host.config().archiveGrace())
+                .hasSeconds(60)
+                .isEqualTo(ArchiveTiming.DEFAULT.grace());
+
+        host.environment.put("SIERRA_ARCHIVE_GRACE_SECONDS", "0");
+        assertThat(host.config().archiveGrace()).isZero();
+
+        host.environment.put("SIERRA_ARCHIVE_GRACE_SECONDS", "-1");
+        assertThat(host.failure()).contains("archive.grace_seconds");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.sierra.server.config;
 
+import io.sierra.server.config.internal.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +40,15 @@ final class TestHost {
     }
 
     SettingsLoader.Loaded load() throws SettingsException {
-        Host host = new Host(environment, working, home, "Linux", PROCESSORS);
-        return SettingsLoader.load(host, configFile, flags);
+        return SettingsLoader.load(host(), configFile, flags);
+    }
+
+    ServerConfig config() throws SettingsException {
+        return SettingsLoader.loadConfig(host(), configFile, flags);
+    }
+
+    private Host host() {
+        return new Host(environment, working, home, "Linux", PROCESSORS);
     }
 
     Settings settings() throws SettingsException {

@@ -77,7 +77,8 @@ final class SlowArchiveTest {
                             store,
                             FileDevice.open(home.resolve("data")),
                             new ArchiveOptions(archive.toString(), Duration.ZERO),
-                            InstantSource.system());
+                            InstantSource.system(),
+                            Duration.ZERO);
             while (!store.bucket(0).archive().has(1)) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10)); // until it is listed
                 archiver.moveWhatIsDue();

@@ -6,7 +6,8 @@ package io.sierra.storage.archive;
  * @param directory that segments are moved to; empty if none is set
  * @param localSegments in the store's directory, the open ones included; 0 if no archive {@link
  *     #isUsed}
- * @param dueSegments those of them that are old enough and wait to be moved
+ * @param dueSegments those of them that are old enough and wait to be moved, or for the end of
+ *     their grace period
  * @param problem reason why the archive is not there or takes no more; empty if there is none
  */
 public record ArchiveStatus(
@@ -64,6 +65,6 @@ public record ArchiveStatus(
                 localSegments - 1,
                 localBytes - lengthBytes,
                 dueSegments - 1,
-                "");
+                problem);
     }
 }

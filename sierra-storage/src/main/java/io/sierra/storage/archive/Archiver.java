@@ -7,6 +7,8 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.bucket.internal.StallDetector;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -58,6 +60,11 @@ public final class Archiver implements AutoCloseable {
     private final Device device;
     private final ArchiveOptions options;
     private final InstantSource clock;
+    private final ArchiveTiming timing;
+
+    /** Watches the archiver's own calls; each bucket watches its copies and compactions. */
+    private final StallDetector stalls;
+
     private final CountDownLatch closing = new CountDownLatch(1);
 
     /** Ends of the segments that have not moved: the header that tells may be in the archive. */
@@ -67,6 +74,13 @@ public final class Archiver implements AutoCloseable {
     private final Map<SegmentId, String> damages = new LinkedHashMap<>();
 
     private boolean wasAway;
+
+    /** Whether the last pass has left due segments to the next one. */
+    private boolean hasBacklog;
+
+    /** Counts the passes that have found an archived file readable, to rotate the buckets. */
+    private int probes;
+
     @Published private volatile ArchiveStatus status;
     @Published private volatile @Nullable Thread thread;
 
@@ -80,16 +94,47 @@ public final class Archiver implements AutoCloseable {
 
     private record Due(BucketStore bucket, SegmentId segment, End end, long lengthBytes) {}
 
+    private interface ArchiveCall {
+        void run() throws IOException;
+    }
+
     /**
-     * An archiver that does nothing until {@link #start} or {@link #moveWhatIsDue}.
+     * An archiver with a grace period of one minute. It does nothing until {@link #start} or {@link
+     * #moveWhatIsDue}.
      *
      * @param device of the store
      */
     public Archiver(EventStore store, Device device, ArchiveOptions options, InstantSource clock) {
+        this(store, device, options, clock, ArchiveTiming.DEFAULT);
+    }
+
+    /**
+     * An archiver with the given grace period.
+     *
+     * @param grace time for which a local file is kept after its copy has been verified
+     */
+    public Archiver(
+            EventStore store,
+            Device device,
+            ArchiveOptions options,
+            InstantSource clock,
+            Duration grace) {
+        this(store, device, options, clock, new ArchiveTiming(grace, System::nanoTime));
+    }
+
+    /** An archiver with the given grace period and monotonic clock. */
+    public Archiver(
+            EventStore store,
+            Device device,
+            ArchiveOptions options,
+            InstantSource clock,
+            ArchiveTiming timing) {
         this.store = store;
         this.device = device;
         this.options = options;
         this.clock = clock;
+        this.timing = timing;
+        this.stalls = new StallDetector(timing.nanoTime());
         this.status =
                 new ArchiveStatus(
                         Objects.requireNonNullElse(options.directory(), ""), 0, 0, 0, 0, 0, "");
@@ -100,9 +145,17 @@ public final class Archiver implements AutoCloseable {
         thread = Thread.ofPlatform().daemon().name("sierra-archive").start(this::moveUntilClosed);
     }
 
-    /** How much was where at the last look. Any thread. */
+    /** The status at the last pass, or failing if the archive hangs. Any thread; never blocks. */
     public ArchiveStatus status() {
-        return status;
+        boolean isStalled =
+                stalls.isStalled()
+                        || openBuckets().stream()
+                                .anyMatch(bucket -> bucket.archive().stalls().isStalled());
+        return isStalled
+                ? status.with(
+                        "the archive has not responded for at least %d seconds: check its mount"
+                                .formatted(StallDetector.TIMEOUT.toSeconds()))
+                : status;
     }
 
     private void moveUntilClosed() {
@@ -120,10 +173,17 @@ public final class Archiver implements AutoCloseable {
     }
 
     /**
-     * Moves segments until none is due or something fails, which {@link #status} tells. For one
-     * thread.
+     * Copies segments until none is due or something fails, which {@link #status} tells, and links
+     * the copies whose grace period is over. For one thread.
      */
     public void moveWhatIsDue() {
+        do {
+            runPass();
+        } while (hasBacklog && !isClosed());
+    }
+
+    private void runPass() {
+        hasBacklog = false;
         String before = status.problem();
         String problem;
         try {
@@ -158,10 +218,12 @@ public final class Archiver implements AutoCloseable {
 
     private void moveAll(List<BucketStore> buckets) throws IOException {
         boolean isOn = options.directory() != null;
+        for (BucketStore bucket : buckets) {
+            bucket.archive().configure(isOn ? this::openArchive : null, timing);
+        }
         count(buckets);
         if (isOn) {
-            buckets.forEach(bucket -> bucket.archive().moveTo(this::openArchive));
-            requireArchive(buckets);
+            watch(() -> requireArchive(buckets));
         }
         List<Due> due = new ArrayList<>();
         for (BucketStore bucket : buckets) {
@@ -170,14 +232,55 @@ public final class Archiver implements AutoCloseable {
                 addDue(bucket, due);
             }
         }
+        if (archivedSegments(buckets) != status.archivedSegments()) {
+            count(buckets);
+        }
         due.sort(Comparator.comparingLong(one -> one.end.millis));
         status = status.withDue(due.size());
-        for (Due next : due) {
-            move(next);
-        }
+        moveSome(due);
+        // The checks come last: a store that fails them must not fill its disk.
         for (BucketStore bucket : buckets) {
-            bucket.archive().requireOwner(); // last: a store that has moved must not fill its disk
+            watch(bucket.archive()::requireOwner);
         }
+        probeNext(buckets);
+    }
+
+    /** Ends the pass after {@link #PAUSE}, so that a long backlog does not delay the links. */
+    private void moveSome(List<Due> due) throws IOException {
+        long startNanos = timing.nowNanos();
+        for (Due next : due) {
+            if (next.bucket.archive().isPending(next.segment.segmentNumber())) {
+                continue;
+            }
+            move(next);
+            if (timing.hasPassed(PAUSE, startNanos)) {
+                hasBacklog = true;
+                return;
+            }
+        }
+    }
+
+    /** Reads from one archived file: the marker does not prove that the files are there. */
+    private void probeNext(List<BucketStore> buckets) throws IOException {
+        List<BucketStore> linked =
+                buckets.stream().filter(bucket -> bucket.archive().segments() > 0).toList();
+        if (!linked.isEmpty()) {
+            watch(linked.get(Math.floorMod(probes, linked.size())).archive()::probeNext);
+            probes++;
+        }
+    }
+
+    private void watch(ArchiveCall call) throws IOException {
+        stalls.begin();
+        try {
+            call.run();
+        } finally {
+            stalls.end();
+        }
+    }
+
+    private static int archivedSegments(List<BucketStore> buckets) {
+        return buckets.stream().mapToInt(bucket -> bucket.archive().segments()).sum();
     }
 
     private Device openArchive() throws IOException {
@@ -202,7 +305,7 @@ public final class Archiver implements AutoCloseable {
 
     /** Notes how much is where, without a look at the archive. */
     private void count(List<BucketStore> buckets) throws IOException {
-        int archived = buckets.stream().mapToInt(bucket -> bucket.archive().segments()).sum();
+        int archived = archivedSegments(buckets);
         if (archived == 0 && !status.isUsed()) {
             return; // most stores
         }
@@ -251,9 +354,11 @@ public final class Archiver implements AutoCloseable {
         int finished = bucket.finishedSegments();
         for (int number = 0; number < finished; number++) {
             SegmentId segment = bucket.archive().segment(number);
-            if (bucket.archive().has(number)
-                    || withUsers.contains(number)
-                    || damages.containsKey(segment)) {
+            if (bucket.archive().has(number)) {
+                ends.remove(segment);
+                continue;
+            }
+            if (withUsers.contains(number) || damages.containsKey(segment)) {
                 continue;
             }
             try {
@@ -270,12 +375,15 @@ public final class Archiver implements AutoCloseable {
     private End endOf(SegmentId segment) throws IOException {
         End end = ends.get(segment);
         if (end == null) {
+            stalls.begin(); // the next segment may be archived
             try (DeviceFile file = device.openForReading(segment.next().dataFile())) {
                 SegmentHeader next = SegmentHeader.read(file, segment.next());
                 end =
                         new End(
                                 TimeUnit.NANOSECONDS.toMillis(next.createdAtNanos()),
                                 next.previousDataEnd());
+            } finally {
+                stalls.end();
             }
             ends.put(segment, end);
         }
@@ -286,7 +394,7 @@ public final class Archiver implements AutoCloseable {
         if (isClosed()) {
             return;
         }
-        requireRoom(openArchive(), due.lengthBytes);
+        watch(() -> requireRoom(openArchive(), due.lengthBytes));
         String path = due.segment.dataFile();
         List<String> found =
                 device.exists(path)
@@ -303,12 +411,9 @@ public final class Archiver implements AutoCloseable {
             return;
         }
         due.bucket.archive().move(due.segment.segmentNumber(), this::isClosed);
-        ends.remove(due.segment);
-        status = status.afterMove(due.lengthBytes);
-        LOG.info(
-                "segment {} of bucket {} is in the archive",
-                due.segment.segmentNumber(),
-                due.segment.bucketId());
+        if (due.bucket.archive().has(due.segment.segmentNumber())) {
+            status = status.afterMove(due.lengthBytes);
+        }
     }
 
     private static void requireRoom(Device archive, long lengthBytes) throws IOException {

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Notes of files in an archive that may have no link: one is being written, or its link is being
- * replaced. Only a noted file is ever deleted there. Each note is a file in {@code
- * buckets/N/archiving}, named after the segment, that holds the target.
+ * Notes of files in an archive that may have no link: one is being written or is in its grace
+ * period, or its link is being replaced. Only a noted file is ever deleted there. Each note is a
+ * file in {@code buckets/N/archiving}, named after the segment, that holds the target.
  */
 public final class ArchiveNotes {
     private static final String SUFFIX = ".note";

@@ -61,6 +61,18 @@ record ArchivedFile(String target) {
         return target.substring(0, Math.max(1, nameStart() - 1));
     }
 
+    boolean sharesDirectoryWith(ArchivedFile other) {
+        return directoryPath().equals(other.directoryPath());
+    }
+
+    /** Creates its directory, unless that belongs to another archive. */
+    void createDirectoryIn(Device archive) throws IOException {
+        String directory = new ArchivedFile(directoryPath()).name();
+        if (archive.describe(directory).equals(directoryPath())) {
+            archive.createDirectories(directory);
+        }
+    }
+
     /** Its directory, which an empty mount point lacks: so no file is taken for deleted there. */
     private Device directory(Device store) throws IOException {
         return store.outside(directoryPath());
@@ -117,6 +129,27 @@ record ArchivedFile(String target) {
             return isSame;
         } catch (NoSuchFileException _) {
             return false;
+        }
+    }
+
+    /**
+     * Checks its length and reads its first block through a segment's link. A mount may answer
+     * anything but a read from its cache.
+     */
+    void probe(Device store, SegmentId segment) throws IOException {
+        try (Arena arena = Arena.ofShared();
+                DeviceFile opened = store.openUncachedForReading(segment.dataFile())) {
+            DeviceFile file = opened.stored();
+            if (lengthBytes() > 0 && file.size() != lengthBytes()) {
+                throw new IOException(
+                        "%s has %d bytes instead of %d"
+                                .formatted(target, file.size(), lengthBytes()));
+            }
+            try {
+                file.read(newChunk(arena).limit(Device.MAX_BLOCK_BYTES), 0);
+            } catch (IOException e) {
+                throw new IOException(target + " cannot be read: " + e.getMessage(), e);
+            }
         }
     }
 

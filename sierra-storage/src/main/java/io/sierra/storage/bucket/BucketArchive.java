@@ -1,13 +1,17 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.bucket.internal.StallDetector;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,10 +27,14 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * step                                    after a crash
  * the name of the copy is noted           the note goes
- * the copy is written and read again      it is linked if it is whole, else deleted
+ * the copy is written and verified        it is verified again, and deleted if it differs
+ * the grace period passes                 the same, and the grace period starts again
+ * the copy is verified again              the same
  * a link takes the place of the file      one of them is there, both are whole
  * the note goes
  * </pre>
+ *
+ * <p>The grace period is for mounts that acknowledge a write before they have uploaded it.
  *
  * <p>Whoever replaces a link {@linkplain ArchiveNotes#beforeReplacing notes} its target first,
  * which is deleted by the same rule, and only by its {@link ArchiveOwner}.
@@ -51,8 +59,20 @@ public final class BucketArchive {
     /** Segments whose file somebody is about to replace; under the lock. */
     private final Set<Integer> held = new HashSet<>();
 
+    /** Copies in their grace period, by segment number. Changed with the segment's {@link Hold}. */
+    private final Map<Integer, PendingCopy> pending = new ConcurrentHashMap<>();
+
+    /** Watches the owner of a {@link Hold} once its work involves the archive. */
+    private final StallDetector stalls = new StallDetector(() -> timing().nowNanos());
+
+    /** The segment at which {@link #probeNext} continues. Only for its thread. */
+    private int nextToProbe;
+
     private final AtomicBoolean hasReplaced = new AtomicBoolean();
-    @Published private volatile @Nullable Destination destination;
+
+    @Published
+    private volatile Setup setup = new Setup(/* destination= */ null, ArchiveTiming.DEFAULT);
+
     @Published private volatile boolean closed;
 
     /** The archive that segments are moved to. */
@@ -65,6 +85,11 @@ public final class BucketArchive {
          */
         Device open() throws IOException;
     }
+
+    private record Setup(@Nullable Destination destination, ArchiveTiming timing) {}
+
+    /** A verified copy that is not linked yet. */
+    private record PendingCopy(ArchivedFile file, long verifiedAtNanos) {}
 
     /** The right to replace a segment's file. */
     interface Hold extends AutoCloseable {
@@ -91,7 +116,26 @@ public final class BucketArchive {
 
     /** Sets the archive; without one nothing is moved. */
     public void moveTo(Destination archive) {
-        destination = archive;
+        configure(archive, timing());
+    }
+
+    /** Sets the archive, or null for none, and the grace period. */
+    public void configure(@Nullable Destination archive, ArchiveTiming timing) {
+        setup = new Setup(archive, timing);
+    }
+
+    private ArchiveTiming timing() {
+        return setup.timing();
+    }
+
+    /** Detects a copy or a compaction that hangs in the archive. */
+    public StallDetector stalls() {
+        return stalls;
+    }
+
+    /** Whether a segment has a verified copy in the archive that is not linked yet. */
+    public boolean isPending(int segmentNumber) {
+        return pending.containsKey(segmentNumber);
     }
 
     /** A segment of the bucket. */
@@ -133,16 +177,21 @@ public final class BucketArchive {
                 throw new IOException("interrupted", e);
             }
         }
+        if (has(segmentNumber)) {
+            stalls.begin();
+        }
         return () -> release(segmentNumber);
     }
 
     private synchronized void release(int segmentNumber) {
+        stalls.end();
         held.remove(segmentNumber);
         notifyAll();
     }
 
     /**
-     * Moves a sealed segment to the archive.
+     * Copies a sealed segment to the archive. The first {@link #settle} after the grace period
+     * replaces the local file by a link; without a grace period this method does.
      *
      * @throws IOException if that has failed; the segment can be read as before
      */
@@ -154,11 +203,13 @@ public final class BucketArchive {
         }
     }
 
-    private void move(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
-        Destination archive = destination;
-        if (archive == null || has(segment.segmentNumber())) {
+    private void move(SegmentId segment, BooleanSupplier cancellation) throws IOException {
+        Destination archive = setup.destination();
+        if (archive == null || has(segment.segmentNumber()) || isPending(segment.segmentNumber())) {
             return;
         }
+        stalls.begin();
+        BooleanSupplier isCancelled = stalls.reporting(cancellation);
         ArchivedFile copy;
         try (DeviceFile opened = device.openForReading(segment.dataFile())) {
             DeviceFile source = opened.stored();
@@ -177,14 +228,41 @@ public final class BucketArchive {
                 throw e;
             }
         }
-        link(segment, copy);
+        onVerified(segment, copy);
+    }
+
+    /** Starts the grace period of a copy that was just verified, or links it if that is over. */
+    private void onVerified(SegmentId segment, ArchivedFile copy) throws IOException {
+        int number = segment.segmentNumber();
+        pending.putIfAbsent(number, new PendingCopy(copy, timing().nowNanos()));
+        if (!isInGracePeriod(number)) {
+            link(segment, copy);
+            LOG.info("segment {} of bucket {} is in the archive", number, bucketId);
+            removeNote(segment, copy);
+        }
+    }
+
+    private boolean isInGracePeriod(int segmentNumber) {
+        PendingCopy copy = pending.get(segmentNumber);
+        return copy != null && !timing().hasPassed(timing().grace(), copy.verifiedAtNanos());
+    }
+
+    private boolean isPending(SegmentId segment, ArchivedFile copy) {
+        PendingCopy known = pending.get(segment.segmentNumber());
+        return known != null && known.file().equals(copy);
+    }
+
+    private void removeNote(SegmentId segment, ArchivedFile copy) throws IOException {
+        if (isPending(segment, copy)) {
+            pending.remove(segment.segmentNumber());
+        }
         change(() -> ArchiveNotes.remove(device, segment, copy));
     }
 
     private void discardAfter(IOException failure, SegmentId segment, ArchivedFile copy) {
         try {
             copy.delete(device);
-            change(() -> ArchiveNotes.remove(device, segment, copy));
+            removeNote(segment, copy);
         } catch (IOException e) {
             failure.addSuppressed(e);
         }
@@ -215,32 +293,66 @@ public final class BucketArchive {
         change.make();
     }
 
-    /** Finishes what a crash, a failure or a repair has left. */
+    /**
+     * Links the copies whose grace period is over, and finishes what a crash, a failure or a repair
+     * has left. Copies in their grace period are not read.
+     */
     public void settle(BooleanSupplier isCancelled) throws IOException {
         for (int number : ArchiveNotes.segments(device, bucketId)) {
+            if (isInGracePeriod(number)) {
+                continue;
+            }
             try (Hold _ = hold(number, isCancelled)) {
-                settle(files.segment(bucketId, number), isCancelled);
+                boolean wasPending = isPending(number);
+                settle(segment(number), isCancelled);
+                if (wasPending && !isPending(number) && !has(number)) {
+                    LOG.warn(
+                            "the copy of segment {} of bucket {} is missing from the archive or"
+                                    + " differs after the grace period; the local file is kept",
+                            number,
+                            bucketId);
+                }
             }
         }
     }
 
+    /** Verifies or deletes each noted file of a segment, even during its grace period. */
     private void settle(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
         lookAtLink(segment);
         if (!device.exists(segment.dataFile())) {
+            pending.remove(segment.segmentNumber());
             return; // a noted file may be all that is left of it
         }
         for (ArchivedFile copy : ArchiveNotes.of(device, segment)) {
+            stalls.begin();
             ArchiveNotes.syncLink(device, segment); // or a link may come back without its target
-            if (!copy.isLinkedIn(device, segment)) {
-                copy.requireOwner(
-                        device, "delete " + device.describe(ArchiveNotes.pathOf(segment, copy)));
-                if (isWhole(copy, segment, isCancelled)) {
-                    link(segment, copy); // a snapshot of this store may have gone on, and linked it
-                } else {
-                    copy.delete(device);
-                }
+            if (copy.isLinkedIn(device, segment)) {
+                removeNote(segment, copy);
+                continue;
             }
-            change(() -> ArchiveNotes.remove(device, segment, copy));
+            requireOwnerOfNoted(segment, copy);
+            boolean isDuplicate = isPending(segment.segmentNumber()) && !isPending(segment, copy);
+            if (!isDuplicate && isWhole(copy, segment, stalls.reporting(isCancelled))) {
+                onVerified(segment, copy); // a snapshot of this store may have linked it already
+            } else {
+                copy.delete(device);
+                removeNote(segment, copy);
+            }
+        }
+    }
+
+    private void requireOwnerOfNoted(SegmentId segment, ArchivedFile copy) throws IOException {
+        String remedy = "delete " + device.describe(ArchiveNotes.pathOf(segment, copy));
+        try {
+            copy.requireOwner(device, remedy);
+        } catch (UnreachableException e) {
+            // A mount that loses the first uploads of a store also loses their directory.
+            Destination archive = setup.destination();
+            if (archive == null || archived.values().stream().anyMatch(copy::sharesDirectoryWith)) {
+                throw e;
+            }
+            copy.createDirectoryIn(archive.open());
+            copy.requireOwner(device, remedy);
         }
     }
 
@@ -270,6 +382,29 @@ public final class BucketArchive {
     }
 
     /**
+     * Reads the start of one archived file, the next one at each call. A file that fails is tried
+     * again by the next call. For one thread.
+     *
+     * @throws IOException if the file is missing, unreadable or of the wrong length
+     */
+    public void probeNext() throws IOException {
+        Map.Entry<Integer, ArchivedFile> next = archived.ceilingEntry(nextToProbe);
+        next = next == null ? archived.firstEntry() : next;
+        if (next == null) {
+            return;
+        }
+        SegmentId segment = segment(next.getKey());
+        try {
+            next.getValue().probe(device, segment);
+        } catch (IOException e) {
+            if (next.getValue().isLinkedIn(device, segment)) { // else a compaction has replaced it
+                throw e;
+            }
+        }
+        nextToProbe = next.getKey() + 1;
+    }
+
+    /**
      * To be called before a segment is written again.
      *
      * @throws IOException if its old file could not be deleted afterwards
@@ -282,8 +417,9 @@ public final class BucketArchive {
     }
 
     /**
-     * Deletes from the archive what an erasure has replaced, and moves the new file there at once:
-     * a long stream would else bring all of the archive back. With the segment's {@link Hold}.
+     * Deletes from the archive what an erasure has replaced, including a copy in its grace period.
+     * Copies the new file of an archived segment at once: a long stream would else bring all of the
+     * archive back. With the segment's {@link Hold}.
      *
      * @throws IOException if erased bytes may still be in the archive
      */

@@ -181,9 +181,14 @@ final class SegmentReplacer {
                     files.device(),
                     temporaryPath,
                     () -> isUrgent.getAsBoolean() ? WritePace.PROMPT : WritePace.STEADY);
-            eraser.verify(files.device().openForReading(temporaryPath), dataEnd);
+            eraser.verify(open(temporaryPath), dataEnd);
             if (orders.hasExpiries()) {
-                catalogue.get().beforeExpiry(segment.segmentNumber(), orders, isClosed);
+                catalogue
+                        .get()
+                        .beforeExpiry(
+                                segment.segmentNumber(),
+                                orders,
+                                archive.stalls().reporting(isClosed));
             }
             ArchiveNotes.beforeReplacing(files.device(), segment);
             files.device().rename(temporaryPath, segment.dataFile());
@@ -194,6 +199,10 @@ final class SegmentReplacer {
     }
 
     private DeviceFile open(SegmentId segment) throws IOException {
-        return files.device().openForReading(segment.dataFile());
+        return open(segment.dataFile());
+    }
+
+    private DeviceFile open(String path) throws IOException {
+        return archive.stalls().reporting(files.device().openForReading(path));
     }
 }

@@ -258,8 +258,14 @@ public final class FileDevice implements Device {
     @Override
     public Device outside(String other) throws IOException {
         Path path = Path.of(other).toAbsolutePath();
-        if (!Files.isDirectory(path)) {
-            throw new UnreachableException(path + " cannot be reached: is it mounted?");
+        boolean isDirectory;
+        try {
+            isDirectory = Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
+        } catch (IOException e) {
+            throw UnreachableException.of(path.toString(), e);
+        }
+        if (!isDirectory) {
+            throw new UnreachableException(path + " cannot be reached: it is not a directory");
         }
         return new FileDevice(path, blockSize);
     }

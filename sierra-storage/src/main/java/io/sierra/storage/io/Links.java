@@ -3,6 +3,7 @@ package io.sierra.storage.io;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 
 /** Tells a link without its target from a missing file, which the system reports alike. */
 final class Links {
@@ -14,10 +15,15 @@ final class Links {
      * @throws UnreachableException if it is a link that leads nowhere, or is behind one
      */
     static void requireTarget(Path file) throws IOException {
-        for (Path path = file; path != null && !Files.exists(path); path = path.getParent()) {
-            if (Files.isSymbolicLink(path)) {
-                throw UnreachableException.ofLink(
-                        path.toString(), Files.readSymbolicLink(path).toString());
+        for (Path path = file; path != null; path = path.getParent()) {
+            try {
+                var _ = Files.readAttributes(path, BasicFileAttributes.class);
+                return;
+            } catch (IOException e) {
+                if (Files.isSymbolicLink(path)) {
+                    throw UnreachableException.ofLink(
+                            path.toString(), Files.readSymbolicLink(path).toString(), e);
+                }
             }
         }
     }

@@ -158,8 +158,8 @@ public final class MemoryDevice implements Device {
         }
         try {
             return outside(DevicePath.parent(target)).openForReading(DevicePath.name(target));
-        } catch (NoSuchFileException | UnreachableException _) {
-            throw UnreachableException.ofLink(describe(path), target);
+        } catch (NoSuchFileException | UnreachableException e) {
+            throw UnreachableException.ofLink(describe(path), target, e);
         }
     }
 

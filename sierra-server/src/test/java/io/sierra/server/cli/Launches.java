@@ -1,0 +1,16 @@
+package io.sierra.server.cli;
+
+import io.sierra.server.config.Settings;
+import io.sierra.server.config.internal.ServerConfig;
+import java.time.Duration;
+import java.util.List;
+
+/** Launches a real server from {@link Settings} alone. */
+final class Launches {
+    private Launches() {}
+
+    static ServerLauncher.RunningServer launch(Settings settings) {
+        return new NodeLauncher()
+                .launch(new ServerConfig(settings, List.of(), /* archiveGrace= */ Duration.ZERO));
+    }
+}

@@ -1,0 +1,32 @@
+package io.sierra.storage.bucket.internal;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * The grace period of an archive, and the clock that measures it and detects stalls.
+ *
+ * @param grace time for which the local file is kept after its copy has been verified
+ * @param nanoTime a monotonic clock, so that a jump of the wall clock shortens no grace period
+ */
+public record ArchiveTiming(Duration grace, LongSupplier nanoTime) {
+    /** A grace period of one minute. */
+    public static final ArchiveTiming DEFAULT =
+            new ArchiveTiming(Duration.ofSeconds(60), System::nanoTime);
+
+    public ArchiveTiming {
+        if (grace.isNegative()) {
+            throw new IllegalArgumentException("grace must not be negative: " + grace);
+        }
+    }
+
+    /** The current value of the clock. */
+    public long nowNanos() {
+        return nanoTime.getAsLong();
+    }
+
+    /** Whether a duration has passed since the clock had the given value. */
+    public boolean hasPassed(Duration duration, long sinceNanos) {
+        return Duration.ofNanos(nowNanos() - sinceNanos).compareTo(duration) >= 0;
+    }
+}

@@ -1,0 +1,59 @@
+package io.sierra.storage.bucket.internal;
+
+import io.sierra.storage.io.DeviceFile;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Detects threads that hang in an archive. Such a thread cannot report anything, so it records its
+ * progress, and another thread looks at the age of the record. Thread-safe.
+ */
+public final class StallDetector {
+    /** Time without progress that counts as a stall. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(45);
+
+    private final LongSupplier nanoTime;
+    private final Map<Thread, Long> lastProgressNanos = new ConcurrentHashMap<>();
+
+    /** Measures with a monotonic clock. */
+    public StallDetector(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    /** Watches the current thread until {@link #end}. A repeated call counts as progress. */
+    public void begin() {
+        lastProgressNanos.put(Thread.currentThread(), nanoTime.getAsLong());
+    }
+
+    /** Stops watching the current thread. */
+    public void end() {
+        lastProgressNanos.remove(Thread.currentThread());
+    }
+
+    private void onProgress() {
+        lastProgressNanos.replace(Thread.currentThread(), nanoTime.getAsLong());
+    }
+
+    /** Wraps a cancellation check so that each call counts as progress of the calling thread. */
+    public BooleanSupplier reporting(BooleanSupplier isCancelled) {
+        return () -> {
+            onProgress();
+            return isCancelled.getAsBoolean();
+        };
+    }
+
+    /** Wraps a file so that each read counts as progress of the reading thread. */
+    public DeviceFile reporting(DeviceFile file) {
+        return new ObservedFile(file, this::onProgress);
+    }
+
+    /** Whether a watched thread has made no progress for {@link #TIMEOUT}. */
+    public boolean isStalled() {
+        long nowNanos = nanoTime.getAsLong();
+        return lastProgressNanos.values().stream()
+                .anyMatch(last -> nowNanos - last >= TIMEOUT.toNanos());
+    }
+}
