@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class Simulate {
     private static final String USAGE =
             """
-            usage: bin/simulate [--expiry | --cluster | --protocol] [--seeds FROM..TO | --for DURATION]
-                                [--threads N]
-                   bin/simulate [--expiry | --cluster | --protocol] --seed N [--trace]
+            usage: bin/simulate [--expiry | --cluster | --protocol | --transfer]
+                                [--seeds FROM..TO | --for DURATION] [--threads N]
+                   bin/simulate [--expiry | --cluster | --protocol | --transfer] --seed N [--trace]
 
             Lives of a store on a simulated disk that fails, fills up, rots and loses power; each
             seed is another one.
@@ -25,6 +25,7 @@ public final class Simulate {
               --cluster         instead, nodes that replicate partitions with such stores, through
                                 the faults of disks, processes and a network
               --protocol        instead, the replicas of one partition with logs in memory
+              --transfer        instead, export and import between servers that trim and erase
               --seeds FROM..TO  these seeds, both included (default 0..9999)
               --for DURATION    random seeds for so long: 90s, 10m, 2h
               --threads N       seeds at a time (default: one for each processor)

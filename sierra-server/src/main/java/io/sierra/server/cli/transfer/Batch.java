@@ -5,15 +5,16 @@ import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * have by then. If one is refused, because a queue is full or somebody else wrote to the stream,
  * the later ones of the stream are refused too instead of overtaking it. All of them are then sent
  * again in their order. An event that is already stored is acknowledged whatever version it names.
+ *
+ * <p>A line that an earlier import has reached is only probed if its stream has lost events.
  */
 final class Batch {
     /** Texts of temporary refusals without a code of their own. */
@@ -33,7 +36,7 @@ final class Batch {
     private static final String OUTRUN = "WRONGVER";
 
     /** Code for an event whose id is stored with other content. */
-    private static final String OTHER_CONTENT = "IDCONFLICT";
+    static final String OTHER_CONTENT = "IDCONFLICT";
 
     /** Codes that concern only this event; with any other code all events would fail. */
     private static final Set<String> OF_THE_EVENT =
@@ -44,24 +47,29 @@ final class Batch {
 
     private static final long EMPTY = -1;
 
-    /** Version that no stream reaches. */
-    private static final long NEVER = Long.MAX_VALUE;
-
-    /** An event and the place of its line. */
-    record Item(EventFile.Place place, EventLine event) {}
-
-    private record StreamKey(String stream, @Nullable UUID partitionKey) {
-        static StreamKey of(Item item) {
-            return new StreamKey(item.event().stream(), item.event().partitionKey());
+    /**
+     * An event and the place of its line.
+     *
+     * @param isAdjusted whether it is a snapshot that covers another version than in the file
+     */
+    record Item(EventFile.Place place, EventLine event, boolean isAdjusted) {
+        Item(EventFile.Place place, EventLine event) {
+            this(place, event, /* isAdjusted= */ false);
         }
     }
 
     private final BiConsumer<Item, String> onRefused;
     private final ObjLongConsumer<EventLine> onStored;
+    private final Predicate<Item> wasReached;
     private List<Item> waiting;
-    private @Nullable Map<StreamKey, Long> versionsBefore;
+
+    /** Positions in {@link #waiting} of the lines that the current round only probes. */
+    private final BitSet probed = new BitSet();
+
+    private @Nullable Map<StreamRef, Long> versionsBefore;
     private long added;
     private long alreadyThere;
+    private long skipped;
     private String lastRefusal = "";
 
     /** Sequences after the last stored lines, by partition. */
@@ -73,18 +81,21 @@ final class Batch {
      * @param onRefused receives events that the server will never accept, and the reason
      */
     Batch(List<Item> items, BiConsumer<Item, String> onRefused) {
-        this(items, onRefused, (_, _) -> {});
+        this(items, onRefused, (_, _) -> {}, _ -> false);
     }
 
     /**
      * The same.
      *
      * @param onStored receives events that the server has, and their versions there
+     * @param wasReached whether an earlier import has stored a line or a later one of its stream
      */
     Batch(
             List<Item> items,
             BiConsumer<Item, String> onRefused,
-            ObjLongConsumer<EventLine> onStored) {
+            ObjLongConsumer<EventLine> onStored,
+            Predicate<Item> wasReached) {
+        this.wasReached = wasReached;
         this.onStored = onStored;
         this.waiting = items;
         this.onRefused = onRefused;
@@ -96,6 +107,10 @@ final class Batch {
 
     long alreadyThere() {
         return alreadyThere;
+    }
+
+    long skipped() {
+        return skipped;
     }
 
     Map<Integer, Long> ends() {
@@ -122,7 +137,9 @@ final class Batch {
         List<Item> again = new ArrayList<>();
         lastRefusal = "";
         for (int i = 0; i < sent.size(); i++) {
-            if (!settle(sent.get(i), replies.get(i))) {
+            if (probed.get(i) && isOutrun(replies.get(i))) {
+                skipped++;
+            } else if (!settle(sent.get(i), replies.get(i), link)) {
                 again.add(sent.get(i));
             }
         }
@@ -131,57 +148,68 @@ final class Batch {
     }
 
     private List<RespValue> send(RespClient client, List<Item> items) throws IOException {
-        Map<StreamKey, Long> versions = currentVersions(client, items);
+        Map<StreamRef, Long> versions = currentVersions(client, items);
         if (versionsBefore == null) {
             versionsBefore = Map.copyOf(versions);
         }
+        selectProbes(client, items);
         List<List<Object>> commands = new ArrayList<>();
         for (Item item : items) {
-            long version = Objects.requireNonNull(versions.get(StreamKey.of(item)));
+            if (probed.get(commands.size())) {
+                commands.add(append(item.event(), IdProbe.IMPOSSIBLE_VERSION));
+                continue;
+            }
+            long version = Objects.requireNonNull(versions.get(StreamRef.of(item.event())));
             commands.add(append(item.event(), version));
-            versions.put(StreamKey.of(item), version + 1);
+            versions.put(StreamRef.of(item.event()), version + 1);
         }
         return client.callAll(commands);
     }
 
-    private static Map<StreamKey, Long> currentVersions(RespClient client, List<Item> items)
-            throws IOException {
-        Set<StreamKey> streams = new LinkedHashSet<>();
-        items.forEach(item -> streams.add(StreamKey.of(item)));
-        List<List<Object>> commands = new ArrayList<>();
-        for (StreamKey stream : streams) {
-            List<Object> command = new ArrayList<>(List.of("ESVER", stream.stream()));
-            addOption(command, "PARTITION_KEY", stream.partitionKey());
-            commands.add(command);
+    /** Runs in each round, because a retention policy can trim a stream during the import. */
+    private void selectProbes(RespClient client, List<Item> items) throws IOException {
+        probed.clear();
+        List<StreamRef> streams = new ArrayList<>();
+        for (int i = 0; i < items.size(); i++) {
+            if (wasReached.test(items.get(i))) {
+                probed.set(i);
+                streams.add(StreamRef.of(items.get(i).event()));
+            }
         }
-        Map<StreamKey, Long> versions = new HashMap<>();
+        if (streams.isEmpty()) {
+            return;
+        }
+        Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, client);
+        for (int i = probed.nextSetBit(0); i >= 0; i = probed.nextSetBit(i + 1)) {
+            EventLine line = items.get(i).event();
+            // An older snapshot must never follow a newer one: clients use the last.
+            probed.set(
+                    i,
+                    Objects.requireNonNull(bounds.get(StreamRef.of(line))).hasLostEvents()
+                            || isSnapshot(line));
+        }
+    }
+
+    private static boolean isOutrun(RespValue reply) {
+        return reply instanceof RespValue.Failed refusal && refusal.code().equals(OUTRUN);
+    }
+
+    private static Map<StreamRef, Long> currentVersions(RespClient client, List<Item> items)
+            throws IOException {
+        Set<StreamRef> streams = new LinkedHashSet<>();
+        items.forEach(item -> streams.add(StreamRef.of(item.event())));
+        List<List<Object>> commands =
+                streams.stream().map(stream -> stream.command("ESVER")).toList();
+        Map<StreamRef, Long> versions = new HashMap<>();
         var replies = client.callAll(commands).iterator();
-        for (StreamKey stream : streams) {
+        for (StreamRef stream : streams) {
             RespValue reply = replies.next();
             versions.put(stream, reply instanceof RespValue.Null ? EMPTY : reply.asNumber());
         }
         return versions;
     }
 
-    /**
-     * Whether an event is stored with its id. The check is an append with a version that no stream
-     * has, which needs no right to read.
-     */
-    static boolean isStored(EventLine event, ServerLink link, Patience patience)
-            throws IOException {
-        while (true) {
-            RespValue reply = link.ask(client -> client.call(append(event, NEVER).toArray()));
-            if (!(reply instanceof RespValue.Failed refusal)) {
-                return true;
-            }
-            if (!isTemporary(refusal)) {
-                return false;
-            }
-            patience.pause(refusal.message());
-        }
-    }
-
-    private static List<Object> append(EventLine event, long version) {
+    static List<Object> append(EventLine event, long version) {
         List<Object> command = new ArrayList<>(List.of("EAPPEND", event.stream(), event.name()));
         addOption(command, "EVENT_ID", event.eventId());
         addOption(command, "PARTITION_KEY", event.partitionKey());
@@ -199,9 +227,9 @@ final class Batch {
         }
     }
 
-    private boolean settle(Item item, RespValue reply) throws IOException {
+    private boolean settle(Item item, RespValue reply, ServerLink link) throws IOException {
         if (reply instanceof RespValue.Failed failed) {
-            return settleRefusal(item, failed);
+            return settleRefusal(item, failed, link);
         }
         RespValue.Dictionary event = reply.asDictionary();
         ends.merge(
@@ -212,7 +240,7 @@ final class Batch {
         onStored.accept(item.event(), version);
         long before =
                 Objects.requireNonNull(
-                        Objects.requireNonNull(versionsBefore).get(StreamKey.of(item)));
+                        Objects.requireNonNull(versionsBefore).get(StreamRef.of(item.event())));
         if (version > before) {
             added++;
         } else {
@@ -221,16 +249,21 @@ final class Batch {
         return true;
     }
 
-    private boolean settleRefusal(Item item, RespValue.Failed refusal) {
-        boolean isOutrun = refusal.code().equals(OUTRUN);
+    private boolean settleRefusal(Item item, RespValue.Failed refusal, ServerLink link)
+            throws IOException {
+        boolean isOutrun = isOutrun(refusal);
         if (!isOutrun || lastRefusal.isEmpty()) { // after a refused event the next ones are outrun
             lastRefusal = refusal.message();
         }
         if (isOutrun || isTemporary(refusal)) {
             return false;
         }
-        if (refusal.code().equals(OTHER_CONTENT) && item.event().isErased()) {
-            alreadyThere++; // with its contents, or with its former name
+        if (refusal.code().equals(OTHER_CONTENT) && mayDiffer(item)) {
+            long version = IdProbe.versionOfId(item.event(), link);
+            if (version >= 0) {
+                onStored.accept(item.event(), version);
+            }
+            alreadyThere++;
             return true;
         }
         if (!isOfTheEvent(refusal)) {
@@ -239,6 +272,19 @@ final class Batch {
         }
         onRefused.accept(item, lastRefusal);
         return true;
+    }
+
+    /**
+     * Whether a line can be stored in another form: an erased event with its contents or its former
+     * name, or a snapshot that an earlier import has adjusted.
+     */
+    private static boolean mayDiffer(Item item) {
+        return item.event().isErased() || (isSnapshot(item.event()) && !item.isAdjusted());
+    }
+
+    private static boolean isSnapshot(EventLine line) {
+        SnapshotLine snapshot = SnapshotLine.of(line);
+        return snapshot != null && snapshot.hasVersion();
     }
 
     private static boolean isOfTheEvent(RespValue.Failed refusal) {

@@ -30,8 +30,13 @@ final class EraseOrders {
     private record Order(
             Batch.Item item, String stream, @Nullable UUID key, NewVersions.Range versions) {}
 
+    private final Tombstones tombstones;
     private final List<Order> orders = new ArrayList<>();
     private final NewVersions newVersions = new NewVersions();
+
+    EraseOrders(Tombstones tombstones) {
+        this.tombstones = tombstones;
+    }
 
     /** Whether a line is such an order. */
     static boolean isOrder(EventLine event) {
@@ -66,6 +71,11 @@ final class EraseOrders {
         orders.add(new Order(new Batch.Item(place, event), stream, key, versions));
     }
 
+    /** Notes a line before it is stored or skipped. */
+    void onRead(EventLine line) {
+        newVersions.expect(line);
+    }
+
     /** Notes the version that a line's event has in the store. */
     void onStored(EventLine line, long version) {
         newVersions.note(line, version);
@@ -90,7 +100,7 @@ final class EraseOrders {
             throws IOException {
         long events = 0;
         for (Order order : orders) {
-            for (List<Object> command : commandsOf(order)) {
+            for (List<Object> command : commandsOf(order, link)) {
                 RespValue reply = answer(command, link, patience);
                 if (!(reply instanceof RespValue.Failed refusal)) {
                     events += reply.asDictionary().number("events");
@@ -103,10 +113,9 @@ final class EraseOrders {
         return events;
     }
 
-    private List<List<Object>> commandsOf(Order order) {
+    private List<List<Object>> commandsOf(Order order, ServerLink link) throws IOException {
         List<List<Object>> commands = new ArrayList<>();
-        for (NewVersions.Range range :
-                newVersions.of(order.stream(), order.key(), order.versions())) {
+        for (NewVersions.Range range : rangesOf(order, link)) {
             List<Object> command =
                     new ArrayList<>(List.of("EERASE", order.stream(), range.first(), range.last()));
             Batch.addOption(command, "PARTITION_KEY", order.key());
@@ -117,6 +126,42 @@ final class EraseOrders {
             commands.add(command);
         }
         return commands;
+    }
+
+    private List<NewVersions.Range> rangesOf(Order order, ServerLink link) throws IOException {
+        StreamRef stream = new StreamRef(order.stream(), order.key());
+        NewVersions.Range old = order.versions();
+        Long millis = order.item().event().timestampMillis();
+        if (newVersions.hasLinesOf(stream)
+                || millis == null
+                || old.first() > tombstones.lastTrimmedVersion(stream)) {
+            return newVersions.of(stream, old);
+        }
+        // The erased events were trimmed before the export. If the stream has started over at
+        // version 0 here, newer events have their versions.
+        long last = lastVersionUntil(millis, stream, old, link);
+        return last < old.first() ? List.of() : List.of(new NewVersions.Range(old.first(), last));
+    }
+
+    /** The version before the first event in a range that is newer than a time. */
+    private static long lastVersionUntil(
+            long millis, StreamRef stream, NewVersions.Range range, ServerLink link)
+            throws IOException {
+        long last = range.first() - 1;
+        while (last < range.last()) {
+            Object[] scan = stream.command("ESCAN", last + 1, range.last()).toArray();
+            RespValue.Dictionary page = link.ask(client -> client.call(scan)).asDictionary();
+            if (!(page.get("events") instanceof RespValue.Array(var events)) || events.isEmpty()) {
+                break;
+            }
+            for (RespValue event : events) {
+                if (event.asDictionary().number("timestamp") > millis) {
+                    return last;
+                }
+                last = event.asDictionary().number("stream_version");
+            }
+        }
+        return last;
     }
 
     private static RespValue answer(List<Object> command, ServerLink link, Patience patience)

@@ -32,6 +32,35 @@ record EventLine(
         return name.equals(Erasure.ERASED_NAME);
     }
 
+    /** Whether the line names a version, and the event has another one here. */
+    boolean isRenumberedAs(long version) {
+        return streamVersion >= 0 && version >= 0 && version != streamVersion;
+    }
+
+    /** Returns the line that an export has for this event once it is erased. */
+    EventLine erased() {
+        return with(Erasure.ERASED_NAME, new byte[0], new byte[0]);
+    }
+
+    /** Returns the same event with other metadata. */
+    EventLine withMetadata(byte[] newMetadata) {
+        return with(name, payload, newMetadata);
+    }
+
+    private EventLine with(String newName, byte[] newPayload, byte[] newMetadata) {
+        return new EventLine(
+                stream,
+                newName,
+                eventId,
+                partitionKey,
+                timestampMillis,
+                newPayload,
+                newMetadata,
+                streamVersion,
+                partitionId,
+                partitionSequence);
+    }
+
     /** Returns the same event with another id and key. */
     EventLine with(@Nullable UUID newEventId, @Nullable UUID newPartitionKey) {
         return new EventLine(

@@ -1,8 +1,10 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
+import io.sierra.storage.internal.SnapshotStreams;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -38,7 +40,10 @@ final class ExportCommand extends RemoteCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int BUFFER_BYTES = 1 << 16;
 
-    @Option(names = "--stream", paramLabel = "ID", description = "Only this stream.")
+    @Option(
+            names = "--stream",
+            paramLabel = "ID",
+            description = "Only this stream and its snapshots.")
     private @Nullable String stream;
 
     @Option(
@@ -110,9 +115,24 @@ final class ExportCommand extends RemoteCommand {
             if (scan.events() == 0) {
                 err().println(noSuchStream(stream));
             }
-            return List.of(scan);
+            Scan snapshots = snapshotsOf(StreamId.of(stream), link);
+            return snapshots == null ? List.of(scan) : List.of(scan, snapshots);
         }
         return partition == null ? Scan.ofStore(link) : List.of(Scan.ofPartition(link, partition));
+    }
+
+    /** The snapshots that exist now: later ones could cover events that the export lacks. */
+    private @Nullable Scan snapshotsOf(StreamId base, ServerLink link) throws IOException {
+        StreamId snapshots = SnapshotStreams.of(base);
+        if (snapshots == null || base.toString().startsWith("$")) {
+            return null;
+        }
+        String key =
+                partitionKey == null
+                        ? link.ask(TaggedStreams::ruleOf).keyOf(base).toString()
+                        : partitionKey;
+        Scan scan = Scan.ofStream(link, snapshots.toString(), key);
+        return scan.events() == 0 ? null : scan.bounded();
     }
 
     private String noSuchStream(String name) {

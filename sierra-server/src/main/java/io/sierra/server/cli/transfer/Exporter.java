@@ -5,6 +5,7 @@ import io.sierra.server.cli.tool.Progress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** Reads events from a server page by page and writes them as lines. */
 final class Exporter {
@@ -39,7 +40,7 @@ final class Exporter {
         boolean more = true;
         while (more) {
             List<Object> command = new ArrayList<>(scan.command());
-            command.addAll(List.of(Long.toString(next), "+"));
+            command.addAll(List.of(Long.toString(next), scan.end()));
             command.addAll(scan.options());
             command.addAll(List.of("COUNT", PAGE_EVENTS));
             RespValue.Dictionary page =
@@ -60,10 +61,11 @@ final class Exporter {
         if (!(page.get("events") instanceof RespValue.Array(List<RespValue> events))) {
             throw new IOException("unexpected reply: events are no array");
         }
+        Set<RespValue> obsolete = ObsoleteSnapshots.in(events, link);
         long end = next;
         for (RespValue element : events) {
             RespValue.Dictionary event = element.asDictionary();
-            if (filter.matches(event)) {
+            if (!obsolete.contains(element) && filter.matches(event)) {
                 writer.write(event);
                 written++;
             }

@@ -1,11 +1,8 @@
 package io.sierra.server.cli.transfer;
 
-import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,12 +30,10 @@ import picocli.CommandLine.Parameters;
                     + " usage."
         })
 final class ImportCommand extends RemoteCommand {
-    private static final String STANDARD_INPUT = "-";
-
     @Parameters(
             paramLabel = "FILE",
             description = "JSON lines, packed by gzip or not; - reads standard input.")
-    private String file = STANDARD_INPUT;
+    private String file = ImportInput.STANDARD_INPUT;
 
     @Mixin private ImportOptions options = new ImportOptions();
 
@@ -53,54 +48,33 @@ final class ImportCommand extends RemoteCommand {
     public Integer call() throws IOException {
         Progress progress = progress(Progress.Unit.EVENTS);
         Duration patience = Duration.ofSeconds(retrySeconds);
-        try (EventFile events = open();
-                ServerLink link = new ServerLink(server(), patience)) {
-            Importer importer = new Importer(link, options, patience, progress, err()::println);
-            if (options.unfinished() == null && hasPositions()) {
-                try (EventFile ahead = open()) {
-                    importer.check(ahead);
+        try (ImportInput input = new ImportInput(file);
+                ServerLink link = new ServerLink(server(), patience);
+                Importer importer =
+                        new Importer(input, link, options, patience, progress, err()::println)) {
+            importer.check();
+            try (EventFile events = input.open()) {
+                try {
+                    importer.run(events);
+                } finally {
+                    progress.clear();
+                    print(out(), importer.summary(), progress.seconds());
                 }
-            }
-            try {
-                importer.run(events);
-            } finally {
-                progress.clear();
-                print(out(), importer.summary(), progress.seconds());
             }
             return importer.summary().failed() == 0 || options.skipsBad() ? 0 : 1;
         }
     }
 
-    /** Whether the file has positions; of something that can be read only once nobody knows. */
-    private boolean hasPositions() throws IOException {
-        if (file.equals(STANDARD_INPUT) || !Files.isRegularFile(Path.of(file))) {
-            return false;
-        }
-        try (EventFile ahead = open()) {
-            return OldPositions.areIn(ahead);
-        }
-    }
-
-    private EventFile open() throws IOException {
-        if (file.equals(STANDARD_INPUT)) {
-            return EventFile.of("standard input", System.in);
-        }
-        Path path = Path.of(file);
-        if (!Files.isReadable(path) || Files.isDirectory(path)) {
-            throw new CommandFailedException("cannot read " + path);
-        }
-        return EventFile.open(path);
-    }
-
     private static void print(PrintWriter out, Importer.Summary summary, double seconds) {
         out.printf(
-                "%,d events in %.1f s (%,.0f/s): %,d new, %,d already there, %,d failed%s%n",
+                "%,d events in %.1f s (%,.0f/s): %,d new, %,d already there, %,d failed%s%s%n",
                 summary.total(),
                 seconds,
                 summary.total() / seconds,
                 summary.added(),
                 summary.alreadyThere(),
                 summary.failed(),
+                summary.skipped() == 0 ? "" : ", %,d skipped".formatted(summary.skipped()),
                 summary.erased() == 0 ? "" : ", %,d erased".formatted(summary.erased()));
         out.flush();
     }

@@ -48,6 +48,30 @@ final class ImportOptions {
                             + " those never come. Others go on behind the imported events.")
     private OldPositions.@Nullable Unfinished unfinished;
 
+    @Option(
+            names = "--renumber",
+            description =
+                    "Adjusts snapshots if their streams get other versions here, as trimmed streams"
+                            + " do. Without it such a file is refused.")
+    private boolean renumbers;
+
+    @Option(
+            names = "--append-older",
+            description =
+                    "Appends to a stream that has lost events even if its lines are not newer than"
+                            + " its oldest event, and so may have been imported before.")
+    private boolean appendsOlder;
+
+    /** Whether to adjust snapshots to the new versions of their streams. */
+    boolean renumbers() {
+        return renumbers;
+    }
+
+    /** Whether to append lines that may have been imported before and expired. */
+    boolean appendsOlder() {
+        return appendsOlder;
+    }
+
     /** Whether to continue after a line that is not valid or that the server refuses. */
     boolean skipsBad() {
         return skipBad;

@@ -1,24 +1,19 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.protocol.id.KeyRule;
-import io.sierra.protocol.id.OwnStreams;
-import io.sierra.server.access.Access;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Appends the events of a file to a server, in the file's order within each stream. */
-final class Importer {
+final class Importer implements AutoCloseable {
     /** Number of lines that lets the server share syncs between appends; more gains nothing. */
     static final int BATCH_LINES = 500;
 
@@ -31,20 +26,14 @@ final class Importer {
     private final Progress progress;
     private final Consumer<String> complain;
     private final KeyRule keyRule;
-    private final TaggedStreams taggedStreams;
-
-    /** Created for the first line that needs it, null before. */
-    private @Nullable DerivedEventId derivedIds;
-
-    private final EraseOrders eraseOrders = new EraseOrders();
-    private final OldPositions positions = new OldPositions();
+    private final ImportInput input;
+    private final FileSurvey survey = new FileSurvey();
+    private final RepeatedLines repeated;
+    private final SnapshotImport snapshots;
+    private final LineSelector selector;
     private final Map<Integer, Long> ends = new HashMap<>();
-    private long ofUsers;
-    private long ofRules;
-    private long ordersLeftOut;
-    private long expiriesLeftOut;
     private long renumbered;
-    private long strays;
+    private long skipped;
     private long added;
     private long alreadyThere;
     private long failed;
@@ -53,11 +42,12 @@ final class Importer {
     /**
      * Results of a file's lines.
      *
+     * @param skipped number of lines that precede a stored line and were not appended again
      * @param erased number of events that other lines have erased
      */
-    record Summary(long added, long alreadyThere, long failed, long erased) {
+    record Summary(long added, long alreadyThere, long skipped, long failed, long erased) {
         long total() {
-            return added + alreadyThere + failed;
+            return added + alreadyThere + skipped + failed;
         }
     }
 
@@ -77,6 +67,7 @@ final class Importer {
      * @param complain takes one line of text for each bad line
      */
     Importer(
+            ImportInput input,
             ServerLink link,
             ImportOptions options,
             Duration patience,
@@ -89,7 +80,78 @@ final class Importer {
         this.progress = progress;
         this.complain = complain;
         this.keyRule = link.ask(TaggedStreams::ruleOf);
-        this.taggedStreams = new TaggedStreams(keyRule);
+        this.input = input;
+        this.repeated = new RepeatedLines(input.modifiedMillis());
+        this.snapshots = new SnapshotImport(survey, repeated, options.renumbers());
+        this.selector = newSelector(this::tell);
+    }
+
+    private LineSelector newSelector(Consumer<String> tell) {
+        return new LineSelector(link, options, patience, keyRule, survey.tombstones(), tell);
+    }
+
+    /** Whether a batch with these lines and bytes can take another line. */
+    static boolean hasRoom(List<Batch.Item> items, long bytes) {
+        return items.size() < BATCH_LINES && bytes < BATCH_BYTES;
+    }
+
+    /**
+     * Checks the input before anything is stored. A pipe is checked only if the store or the
+     * options make that necessary.
+     *
+     * @throws CommandFailedException if the import needs a decision by the user
+     */
+    void check() throws IOException {
+        boolean canExpire = link.ask(StreamBounds::canExpire);
+        if (canExpire || options.renumbers() || options.erases()) {
+            input.makeRepeatable();
+        }
+        if (!input.isRepeatable()) {
+            return;
+        }
+        try (EventFile file = input.open()) {
+            survey.read(file, new TaggedStreams(keyRule));
+        }
+        boolean checksPositions = options.unfinished() == null && survey.hasPositions();
+        if (!canExpire && !survey.hasSnapshots() && !checksPositions) {
+            return;
+        }
+        LineSelector lines = newSelector(_ -> {});
+        LookAhead ahead = new LookAhead(link, patience, survey, repeated, canExpire);
+        try (EventFile file = input.open()) {
+            lookAhead(file, lines, ahead);
+        }
+        if (checksPositions) {
+            lines.positions().requireFinished(link);
+        }
+        if (!options.appendsOlder()) {
+            repeated.requireNewer();
+        }
+        snapshots.expectMismatches(ahead.mismatchedSnapshots());
+    }
+
+    private static void lookAhead(EventFile file, LineSelector lines, LookAhead ahead)
+            throws IOException {
+        List<Batch.Item> items = new ArrayList<>();
+        long bytes = 0;
+        ByteBlocks line;
+        while ((line = OldPositions.next(file)) != null) {
+            try {
+                Batch.Item item = lines.itemOf(line, file);
+                if (item != null) {
+                    items.add(item);
+                    bytes += line.lengthBytes();
+                }
+            } catch (BadLineException _) {
+                // It is reported when its turn comes.
+            }
+            if (!hasRoom(items, bytes)) {
+                ahead.compare(items);
+                items.clear();
+                bytes = 0;
+            }
+        }
+        ahead.compare(items);
     }
 
     /**
@@ -100,70 +162,38 @@ final class Importer {
     void run(EventFile file) throws IOException {
         try {
             while (sendNextBatch(file)) {
-                progress.update(added + alreadyThere + failed, file.fractionRead());
+                progress.update(summary().total(), file.fractionRead());
             }
             if (failed == 0 || options.skipsBad()) {
-                erased = eraseOrders.carryOut(link, new Patience(patience), this::onRefused);
+                List<Batch.Item> released;
+                while ((released = snapshots.release(link)) != null) {
+                    send(released);
+                }
+                erased =
+                        selector.eraseOrders()
+                                .carryOut(link, new Patience(patience), this::onRefused);
                 setPositions();
+                snapshots.report(this::tell);
             }
         } catch (Stopped _) {
             // The summary counts the line as failed.
         } finally {
-            if (ofUsers > 0) {
-                tell(
-                        "%,d lines of the stream $users, which set users, were left out; --users takes them"
-                                .formatted(ofUsers));
-            }
-            if (ofRules > 0) {
-                tell(
-                        "%,d lines of the stream $retention were left out; set the rules of this store with ERETAIN"
-                                .formatted(ofRules));
-            }
-            if (ordersLeftOut > 0) {
-                tell(
-                        "%,d lines StreamErased, which erase events, were left out; --erase takes them"
-                                .formatted(ordersLeftOut));
-            }
-            if (expiriesLeftOut > 0) {
-                tell(
-                        "%,d lines StreamTrimmed and PrefixExpired were left out: they name versions and sequences of the old store"
-                                .formatted(expiriesLeftOut));
-            }
+            selector.report();
             if (renumbered > 0) {
                 tell(
-                        "%,d events have lower versions than in the file, which lacks earlier ones: snapshots and whatever else names their versions do not fit this store"
+                        "%,d events have lower versions than in the file, which lacks earlier ones: versions that applications have recorded do not fit this store"
                                 .formatted(renumbered));
             }
-            if (strays > 0) {
+            if (skipped > 0) {
                 tell(
-                        "%,d lines that clients had appended to the server's own streams were left out; give those streams other names to keep them"
-                                .formatted(strays));
+                        "%,d lines were skipped: a later line of their stream is already stored, so they were imported before and have expired"
+                                .formatted(skipped));
             }
         }
-    }
-
-    /**
-     * Looks at the positions in a file before anything is stored.
-     *
-     * @throws CommandFailedException if somebody had events left to handle
-     */
-    void check(EventFile file) throws IOException {
-        OldPositions ahead = new OldPositions();
-        ByteBlocks line;
-        while ((line = OldPositions.next(file)) != null) {
-            try {
-                EventLine event = EventLineReader.read(line, options.timestampUnit());
-                if (!StrayLines.isOne(event)) {
-                    var _ = ahead.takes(file.place(), taggedStreams.moved(event));
-                }
-            } catch (BadLineException _) {
-                // It is reported when its turn comes.
-            }
-        }
-        ahead.requireFinished(link);
     }
 
     private void setPositions() throws IOException {
+        OldPositions positions = selector.positions();
         List<Batch.Item> moved = positions.moved(ends, options.unfinished(), link, this::tell);
         if (!moved.isEmpty()) {
             sendAll(new Batch(moved, this::onRefused));
@@ -178,7 +208,7 @@ final class Importer {
     }
 
     Summary summary() {
-        return new Summary(added, alreadyThere, failed, erased);
+        return new Summary(added, alreadyThere, skipped, failed, erased);
     }
 
     private boolean sendNextBatch(EventFile file) throws IOException {
@@ -193,19 +223,20 @@ final class Importer {
     /** Reads lines for a batch; returns false if it is the last one. */
     private boolean fill(List<Batch.Item> items, EventFile file) throws IOException {
         long bytes = 0;
-        while (items.size() < BATCH_LINES && bytes < BATCH_BYTES) {
+        while (hasRoom(items, bytes)) {
             try {
                 ByteBlocks line = file.readLine();
                 if (line == null) {
                     return false;
                 }
                 bytes += line.lengthBytes();
-                if (!line.isBlank()) {
-                    EventLine event = EventLineReader.read(line, options.timestampUnit());
-                    if (StrayLines.isOne(event)) {
-                        strays++;
-                    } else {
-                        add(taggedStreams.moved(event), line, file, items);
+                Batch.Item item = selector.itemOf(line, file);
+                if (item != null) {
+                    if (followsErasures(item.event())) {
+                        selector.eraseOrders().onRead(item.event());
+                    }
+                    if (!snapshots.holds(item)) {
+                        items.add(item);
                     }
                 }
             } catch (BadLineException e) {
@@ -217,73 +248,14 @@ final class Importer {
         return true;
     }
 
-    private void add(EventLine event, ByteBlocks line, EventFile file, List<Batch.Item> items)
-            throws IOException, BadLineException {
-        if (positions.takes(file.place(), event)) {
-            return;
-        }
-        if (EraseOrders.isOfExpiry(event)) {
-            expiriesLeftOut++;
-            return;
-        }
-        if (EraseOrders.isOrder(event)) {
-            if (options.erases()) {
-                eraseOrders.add(file.place(), event, taggedStreams);
-            } else {
-                ordersLeftOut++;
-            }
-            return;
-        }
-        if (OwnStreams.KEY_OF_RULES.toUuid().equals(event.partitionKey())
-                && event.stream().equals(OwnStreams.RETENTION.toString())) {
-            ofRules++;
-            return;
-        }
-        if (!options.takesUsers()
-                && Access.isStreamOfUsers(event.stream().getBytes(StandardCharsets.UTF_8))) {
-            ofUsers++;
-            return;
-        }
-        EventLine named = event;
-        if (event.eventId() == null) {
-            DerivedEventId ids = derivedIds == null ? idsOf(file, event, line) : derivedIds;
-            derivedIds = ids;
-            named = event.with(ids.of(event, line), event.partitionKey());
-        }
-        items.add(new Batch.Item(file.place(), named));
-    }
-
-    /**
-     * Chooses the ids of a file at its first line without one. If this line is stored with an id
-     * without a source, an older release has begun the file, and the rest gets such ids too.
-     */
-    private DerivedEventId idsOf(EventFile file, EventLine first, ByteBlocks line)
-            throws IOException {
-        String source = options.source() == null ? file.source() : options.source();
-        if (source == null) {
-            return new DerivedEventId("", keyRule);
-        }
-        UUID oldId = new DerivedEventId("", keyRule).of(first, line);
-        if (options.source() == null
-                && Batch.isStored(
-                        first.with(oldId, first.partitionKey()), link, new Patience(patience))) {
-            tell(
-                    file.place()
-                            + " was stored by an older release or from standard input, so the"
-                            + " file's lines keep the ids that they have there; --source WORD"
-                            + " tells another file apart");
-            return new DerivedEventId("", keyRule);
-        }
-        return new DerivedEventId(source, keyRule);
-    }
-
     private void send(List<Batch.Item> items) throws IOException {
-        Batch batch = new Batch(items, this::onRefused, this::onStored);
+        Batch batch = new Batch(items, this::onRefused, this::onStored, repeated::wasReached);
         try {
             sendAll(batch);
         } finally {
             added += batch.added();
             alreadyThere += batch.alreadyThere();
+            skipped += batch.skipped();
             batch.ends().forEach((partition, end) -> ends.merge(partition, end, Math::max));
         }
     }
@@ -301,9 +273,15 @@ final class Importer {
 
     private void onStored(EventLine line, long version) {
         renumbered += version < line.streamVersion() ? 1 : 0;
-        if (options.erases()) {
-            eraseOrders.onStored(line, version);
+        snapshots.onStored(line, version);
+        if (followsErasures(line)) {
+            selector.eraseOrders().onStored(line, version);
         }
+    }
+
+    /** Whether the new version of a line is needed to apply an erasure of the file. */
+    private boolean followsErasures(EventLine line) {
+        return options.erases() && survey.tombstones().erasesFrom(StreamRef.of(line));
     }
 
     private void onRefused(Batch.Item item, String reason) {
@@ -321,5 +299,10 @@ final class Importer {
     private void tell(String text) {
         progress.clear();
         complain.accept(text);
+    }
+
+    @Override
+    public void close() throws IOException {
+        snapshots.close();
     }
 }

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,19 +19,28 @@ final class NewVersions {
     /** Lines with consecutive versions, up to an inclusive one, that have all moved as far. */
     private record Moved(long last, long distance) {}
 
-    private record Stream(String name, @Nullable UUID partitionKey) {}
+    /** The lines of each stream, by their first version in the file. */
+    private final Map<StreamRef, NavigableMap<Long, Moved>> streams = new HashMap<>();
 
-    /** Only streams in which a line got another version; by the first version in the file. */
-    private final Map<Stream, NavigableMap<Long, Moved>> streams = new HashMap<>();
+    /** Notes that the file has a line, even if it will not be stored. */
+    void expect(EventLine line) {
+        if (line.streamVersion() >= 0) {
+            streams.computeIfAbsent(StreamRef.of(line), _ -> new TreeMap<>());
+        }
+    }
 
-    /** Notes the version that a line's event has in the store. */
+    /** Whether the file has lines of a stream that name their versions. */
+    boolean hasLinesOf(StreamRef stream) {
+        return streams.containsKey(stream);
+    }
+
+    /** Notes the version that an expected line has in the store. */
     void note(EventLine line, long version) {
         long old = line.streamVersion();
-        Stream stream = new Stream(line.stream(), line.partitionKey());
-        if (old < 0 || (old == version && !streams.containsKey(stream))) {
+        NavigableMap<Long, Moved> parts = streams.get(StreamRef.of(line));
+        if (old < 0 || parts == null) {
             return;
         }
-        NavigableMap<Long, Moved> parts = streams.computeIfAbsent(stream, _ -> new TreeMap<>());
         Map.Entry<Long, Moved> before = parts.floorEntry(old);
         long distance = version - old;
         if (before == null || before.getValue().last() < old) {
@@ -42,10 +50,29 @@ final class NewVersions {
         }
     }
 
+    /**
+     * Translates the version that a snapshot covers. Returns null unless the stored lines continue
+     * from that version or end with it.
+     */
+    @Nullable Long upTo(StreamRef stream, long old) {
+        NavigableMap<Long, Moved> parts = streams.get(stream);
+        if (parts == null || parts.isEmpty() || old > parts.lastEntry().getValue().last()) {
+            return null;
+        }
+        Map.Entry<Long, Moved> part = parts.floorEntry(old);
+        if (part != null) {
+            return Math.min(old, part.getValue().last()) + part.getValue().distance();
+        }
+        Moved next = parts.get(old + 1);
+        return next == null ? null : old + next.distance();
+    }
+
     /** Versions in the store of those events that had these versions before. */
-    List<Range> of(String stream, @Nullable UUID partitionKey, Range old) {
-        NavigableMap<Long, Moved> parts = streams.get(new Stream(stream, partitionKey));
-        if (parts == null) {
+    List<Range> of(StreamRef stream, Range old) {
+        NavigableMap<Long, Moved> parts = streams.get(stream);
+        if (parts == null
+                || (!parts.isEmpty()
+                        && parts.values().stream().allMatch(part -> part.distance() == 0))) {
             return List.of(old);
         }
         List<Range> ranges = new ArrayList<>();

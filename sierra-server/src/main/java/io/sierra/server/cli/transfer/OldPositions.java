@@ -55,15 +55,10 @@ final class OldPositions {
     /** Newest positions, by stream. */
     private final Map<String, Batch.Item> newest = new TreeMap<>();
 
-    /** Whether a file has positions, in lines as an export writes them. */
-    static boolean areIn(EventFile file) {
-        for (ByteBlocks line = next(file); line != null; line = next(file)) {
-            byte[] head = line.copy(0, Math.min(line.lengthBytes(), HEAD_BYTES));
-            if (HEAD.matcher(new String(head, UTF_8)).lookingAt()) {
-                return true;
-            }
-        }
-        return false;
+    /** Whether a line has positions, in the form that an export writes. */
+    static boolean areIn(ByteBlocks line) {
+        byte[] head = line.copy(0, Math.min(line.lengthBytes(), HEAD_BYTES));
+        return HEAD.matcher(new String(head, UTF_8)).lookingAt();
     }
 
     /** Reads a line ahead; null after the last one. What is wrong is for the import to tell. */

@@ -14,8 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param options arguments after the range
  * @param position field of an event to which the range refers
  * @param events number of events at the beginning
+ * @param isBounded whether to stop there, instead of including events that are appended meanwhile
  */
-record Scan(List<Object> command, List<Object> options, String position, long events) {
+record Scan(
+        List<Object> command,
+        List<Object> options,
+        String position,
+        long events,
+        boolean isBounded) {
 
     static List<Scan> ofStore(ServerLink link) throws IOException {
         int partitions = link.ask(RespClient::partitionCount);
@@ -34,7 +40,11 @@ record Scan(List<Object> command, List<Object> options, String position, long ev
     static Scan ofPartition(ServerLink link, String selector) throws IOException {
         RespValue last = link.ask(client -> client.call("EPSEQ", selector));
         return new Scan(
-                List.of("EPSCAN", selector), List.of(), "partition_sequence", countUpTo(last));
+                List.of("EPSCAN", selector),
+                List.of(),
+                "partition_sequence",
+                countUpTo(last),
+                /* isBounded= */ false);
     }
 
     /** Scan of one stream, which may be empty. Without a key it is the one that the name gives. */
@@ -45,7 +55,22 @@ record Scan(List<Object> command, List<Object> options, String position, long ev
         List<Object> version = new ArrayList<>(List.of("ESVER", stream));
         version.addAll(options);
         long events = countUpTo(link.ask(client -> client.call(version.toArray())));
-        return new Scan(List.of("ESCAN", stream), options, "stream_version", events);
+        return new Scan(
+                List.of("ESCAN", stream),
+                options,
+                "stream_version",
+                events,
+                /* isBounded= */ false);
+    }
+
+    /** The same scan without the events that are appended from now on. */
+    Scan bounded() {
+        return new Scan(command, options, position, events, /* isBounded= */ true);
+    }
+
+    /** The inclusive end of the range to read. */
+    String end() {
+        return isBounded ? Long.toString(events - 1) : "+";
     }
 
     private static long countUpTo(RespValue last) throws IOException {

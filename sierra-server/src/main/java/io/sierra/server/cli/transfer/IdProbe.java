@@ -1,0 +1,73 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.client.resp.RespValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Finds out whether events are stored with their ids. A probe is an append with an impossible
+ * expected version. It stores nothing, and unlike {@code EGET} it also finds expired events that
+ * are not yet compacted.
+ */
+final class IdProbe {
+    /** An expected version that no stream reaches. */
+    static final long IMPOSSIBLE_VERSION = Long.MAX_VALUE;
+
+    /** The result for an event that is not stored. */
+    static final long MISSING = -2;
+
+    /** The result for an event that is stored in another form, and cannot be read. */
+    static final long UNKNOWN_VERSION = -1;
+
+    private IdProbe() {}
+
+    static boolean isStored(EventLine event, ServerLink link, Patience patience)
+            throws IOException {
+        return !(probe(List.of(event), link, patience).getFirst() instanceof RespValue.Failed);
+    }
+
+    /** Returns for each event its version on the server, or one of the constants. */
+    static List<Long> versionsOf(List<EventLine> events, ServerLink link, Patience patience)
+            throws IOException {
+        List<RespValue> replies = probe(events, link, patience);
+        List<Long> versions = new ArrayList<>();
+        for (int i = 0; i < events.size(); i++) {
+            if (replies.get(i) instanceof RespValue.Failed refusal) {
+                boolean isStored = refusal.code().equals(Batch.OTHER_CONTENT);
+                versions.add(isStored ? versionOfId(events.get(i), link) : MISSING);
+            } else {
+                versions.add(replies.get(i).asDictionary().number("stream_version"));
+            }
+        }
+        return versions;
+    }
+
+    /** Looks up an event whose id is stored with other contents. */
+    static long versionOfId(EventLine event, ServerLink link) throws IOException {
+        RespValue reply = link.ask(client -> client.call("EGET", String.valueOf(event.eventId())));
+        if (!(reply instanceof RespValue.Dictionary stored)) {
+            return UNKNOWN_VERSION;
+        }
+        return stored.text("stream_id").equals(event.stream())
+                ? stored.number("stream_version")
+                : MISSING;
+    }
+
+    private static List<RespValue> probe(List<EventLine> events, ServerLink link, Patience patience)
+            throws IOException {
+        List<List<Object>> commands =
+                events.stream().map(event -> Batch.append(event, IMPOSSIBLE_VERSION)).toList();
+        List<RespValue> replies = new ArrayList<>(link.ask(client -> client.callAll(commands)));
+        for (int i = 0; i < replies.size(); i++) {
+            Object[] command = commands.get(i).toArray();
+            while (replies.get(i) instanceof RespValue.Failed refusal
+                    && Batch.isTemporary(refusal)) {
+                patience.pause(refusal.message());
+                replies.set(i, link.ask(client -> client.call(command)));
+            }
+            patience.onProgress();
+        }
+        return replies;
+    }
+}

@@ -1,0 +1,73 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.client.resp.RespValue;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The versions that a stream has on the server.
+ *
+ * @param begins version after the stream's last deletion, or 0
+ * @param first version of the oldest event, or {@code last + 1} if there is none
+ * @param last the last version that was assigned, or -1
+ */
+record StreamBounds(long begins, long first, long last) {
+    /** Whether events can expire in the store. Assumes that they can if the server does not say. */
+    static boolean canExpire(RespClient client) throws IOException {
+        RespValue reply = client.call("ESLIFE", "any");
+        return reply instanceof RespValue.Dictionary life
+                ? life.get("can_expire").equals(new RespValue.Bool(true))
+                : !isUnknownCommand(reply);
+    }
+
+    /** Reads the bounds of several streams in one round trip. */
+    static Map<StreamRef, StreamBounds> of(Collection<StreamRef> streams, RespClient client)
+            throws IOException {
+        List<StreamRef> distinct = streams.stream().distinct().toList();
+        List<RespValue> replies =
+                client.callAll(distinct.stream().map(stream -> stream.command("ESLIFE")).toList());
+        Map<StreamRef, StreamBounds> bounds = new HashMap<>();
+        for (int i = 0; i < distinct.size(); i++) {
+            StreamRef stream = distinct.get(i);
+            bounds.put(stream, read(replies.get(i), stream, client));
+        }
+        return bounds;
+    }
+
+    private static StreamBounds read(RespValue reply, StreamRef stream, RespClient client)
+            throws IOException {
+        if (reply instanceof RespValue.Dictionary life) {
+            long last = versionOr(life.get("last_version"), -1);
+            return new StreamBounds(
+                    life.number("begins"), versionOr(life.get("first_version"), last + 1), last);
+        }
+        // Older servers expire nothing. Without permission for ESLIFE, any event may have expired.
+        long last = versionOr(client.call(stream.command("ESVER").toArray()), -1);
+        return new StreamBounds(0, isUnknownCommand(reply) ? 0 : last + 1, last);
+    }
+
+    private static long versionOr(RespValue version, long otherwise) throws IOException {
+        return version instanceof RespValue.Null ? otherwise : version.asNumber();
+    }
+
+    private static boolean isUnknownCommand(RespValue reply) {
+        return reply instanceof RespValue.Failed failed
+                && failed.message().startsWith("ERR unknown command");
+    }
+
+    /** Whether the stream has ever had an event. */
+    boolean exists() {
+        return last >= 0;
+    }
+
+    boolean hasLostEvents() {
+        return first > 0;
+    }
+
+    boolean hasLiveEvents() {
+        return first <= last;
+    }
+}

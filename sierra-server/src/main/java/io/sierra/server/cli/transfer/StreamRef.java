@@ -1,0 +1,56 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.internal.SnapshotStreams;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies a stream in an import or export.
+ *
+ * @param partitionKey null for the stream's default key
+ */
+record StreamRef(String name, @Nullable UUID partitionKey) {
+    private static final int MAX_LISTED = 20;
+
+    static StreamRef of(EventLine line) {
+        return new StreamRef(line.stream(), line.partitionKey());
+    }
+
+    /** Formats streams for a message, one per line. */
+    static String list(Collection<StreamRef> streams) {
+        String names =
+                streams.stream()
+                        .map(StreamRef::name)
+                        .sorted()
+                        .limit(MAX_LISTED)
+                        .map("%n  %s"::formatted)
+                        .collect(Collectors.joining());
+        int more = streams.size() - MAX_LISTED;
+        return more > 0 ? "%s%n  and %,d more".formatted(names, more) : names;
+    }
+
+    /** The stream whose snapshots this stream holds; null if it is not a snapshot stream. */
+    @Nullable StreamRef base() {
+        StreamId base = SnapshotStreams.baseOf(StreamId.of(name));
+        return base == null ? null : new StreamRef(base.toString(), partitionKey);
+    }
+
+    /** A 64-bit hash, for tables that have an entry for every stream of a file. */
+    long hash() {
+        long ofName = StreamId.of(name).defaultPartitionKey().leastSignificantBits();
+        return partitionKey == null ? ofName : 31 * ofName + partitionKey.hashCode();
+    }
+
+    /** Builds a command that takes this stream, further arguments and the partition key. */
+    List<Object> command(String command, Object... arguments) {
+        List<Object> words = new ArrayList<>(List.of(command, name));
+        words.addAll(List.of(arguments));
+        Batch.addOption(words, "PARTITION_KEY", partitionKey);
+        return words;
+    }
+}

@@ -1,0 +1,271 @@
+package io.sierra.server.cli.transfer;
+
+import static io.sierra.server.cli.transfer.TransferStore.START_MILLIS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.cli.CommandRun;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Import and export of streams that have lost events, in the source or in the target. */
+@IntegrationTest
+final class ImportAfterTrimTest {
+    @TempDir private Path directory;
+    private TransferStore source;
+    private TransferStore target;
+    private long clock = START_MILLIS;
+
+    @BeforeEach
+    void start() throws IOException {
+        source = new TransferStore(directory.resolve("source"), /* compacts= */ false);
+        target = new TransferStore(directory.resolve("target"), /* compacts= */ true);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        source.close();
+        target.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void repeatedImport_skipsExpiredLines_andAddsNewOnes(boolean isPipe) throws IOException {
+        succeeds(importFrom(write("prices", 0, 600), isPipe));
+        trimTarget(2);
+
+        CommandRun run = succeeds(importFrom(write("prices", 0, 601), isPipe));
+
+        assertThat(run.out()).contains("1 new, 2 already there, 0 failed, 598 skipped");
+        assertThat(target.payloads("s")).containsExactly("598", "599", "600");
+    }
+
+    @Test
+    void lineBeforeStoredOnes_isAppended_ifTheStreamHasLostNothing() throws IOException {
+        target.append("other", "x", START_MILLIS);
+        target.call("ETRIM", "other", "ALL");
+        succeeds(target.importFrom(write("prices", 1, 3)));
+
+        succeeds(target.importFrom(write("prices", 0, 3)));
+
+        assertThat(target.payloads("s")).containsExactly("1", "2", "0");
+    }
+
+    @Test
+    void fileWhoseLinesHaveAllExpired_isRefused_butANewerFileIsNot() throws IOException {
+        Path old =
+                Files.setLastModifiedTime(write("monday", 0, 3), FileTime.fromMillis(START_MILLIS));
+        succeeds(target.importFrom(old));
+        target.append("s", "live", START_MILLIS + 1);
+        trimTarget(1);
+
+        assertRefused(target.importFrom(old), "--append-older");
+        assertThat(target.payloads("s")).containsExactly("live");
+
+        succeeds(target.importFrom(write("tuesday", 7, 8)));
+        succeeds(target.importFrom(old, "--append-older"));
+        assertThat(target.payloads("s")).containsExactly("live", "7", "0", "1", "2");
+    }
+
+    /** The snapshot covers the events a to c. With 3 it precedes the first line of its stream. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void trimmedStreamWithSnapshots_isRefused_orKeepsItsState(int trimmed) throws IOException {
+        appendToSource("a");
+        source.snapshot("s", ++clock);
+        appendToSource("b", "c");
+        source.snapshot("s", ++clock);
+        appendToSource("d", "e", "f", "g");
+        source.call("ETRIM", "s", "BEFORE", trimmed);
+        Path file = export();
+
+        assertRefused(target.importFrom(file), "--renumber");
+        assertThat(target.payloads("s")).isEmpty();
+
+        for (int i = 0; i < 2; i++) {
+            succeeds(target.importFrom(file, "--renumber"));
+            assertThat(target.state("s")).isEqualTo("abcdefg");
+        }
+    }
+
+    @Test
+    void streamWithoutEvents_keepsTheStateOfItsSnapshot() throws IOException {
+        appendToSource("a", "b");
+        source.snapshot("s", ++clock);
+        source.call("ETRIM", "s", "KEEP", 0);
+        Path file = export("--stream", "s");
+
+        assertRefused(target.importFrom(file), "--renumber");
+        succeeds(target.importFrom(file, "--renumber"));
+
+        assertThat(target.state("s")).isEqualTo("ab");
+    }
+
+    @Test
+    void snapshotThatDoesNotCoverTheGap_isSkippedAndReported() throws IOException {
+        appendToSource("a");
+        source.snapshot("s", ++clock);
+        appendToSource("b", "c");
+        source.call("ETRIM", "s", "KEEP", 1);
+
+        assertThat(succeeds(target.importFrom(export(), "--renumber")).err())
+                .contains("1 snapshots were skipped", "may lack the trimmed events");
+        assertThat(target.snapshots("s")).isEmpty();
+    }
+
+    @Test
+    void pipe_storesOnlyTheSnapshotsThatMatch() throws IOException {
+        appendToSource("a", "b");
+        source.snapshot("s", ++clock);
+        appendToSource("c", "d", "e");
+        source.call("ETRIM", "s", "BEFORE", 2);
+        source.append("whole", "x", ++clock);
+        source.snapshot("whole", ++clock);
+        Path file = export();
+
+        assertRefused(importFrom(file, /* isPipe= */ true), "--renumber");
+        assertThat(target.snapshots("s")).isEmpty();
+        assertThat(target.snapshots("whole")).containsExactly("x");
+
+        succeeds(importFrom(file, /* isPipe= */ true, "--renumber"));
+        assertThat(target.state("s")).isEqualTo("abcde");
+    }
+
+    @Test
+    void incrementalExport_linesUp() throws IOException {
+        appendToSource("a", "b");
+        succeeds(target.importFrom(export()));
+        source.snapshot("s", ++clock);
+        succeeds(target.importFrom(export("--from-time", Long.toString(clock))));
+        appendToSource("c");
+        source.snapshot("s", ++clock);
+
+        succeeds(target.importFrom(export("--from-time", Long.toString(clock - 1))));
+
+        assertThat(target.snapshots("s")).containsExactly("ab", "abc");
+        assertThat(target.state("s")).isEqualTo("abc");
+    }
+
+    @Test
+    void streamWithOtherEventsInTheTarget_shiftsSnapshotsUpward() throws IOException {
+        target.append("s", "x", ++clock);
+        appendToSource("a", "b");
+        source.snapshot("s", ++clock);
+        appendToSource("c");
+
+        assertRefused(target.importFrom(export()), "--renumber");
+        succeeds(target.importFrom(export(), "--renumber"));
+
+        assertThat(target.state("s")).isEqualTo("abc");
+    }
+
+    @Test
+    void tombstones_applyToEarlierLinesOfTheSameFile() throws IOException {
+        appendToSource("a", "b", "c");
+        source.snapshot("s", ++clock);
+        Path both = Files.move(export(), directory.resolve("both.jsonl"));
+        source.call("ETRIM", "s", "KEEP", 2);
+        source.erase("s", 1);
+        Files.write(
+                both, Files.readAllLines(export("--prefix", "$erased")), StandardOpenOption.APPEND);
+
+        succeeds(target.importFrom(both));
+
+        assertThat(target.payloads("s")).containsExactly("", "c");
+        assertThat(target.snapshots("s")).containsExactly("");
+    }
+
+    @Test
+    void snapshotStoredAfterTheDeletionOfItsStream_isNotExported() throws IOException {
+        appendToSource("secret");
+        source.call("ETRIM", "s", "ALL");
+        source.snapshot("s", 0, "secret", ++clock);
+        appendToSource("b");
+
+        assertThat(export("--stream", "s")).content().doesNotContain("secret");
+    }
+
+    @Test
+    void overlappingExports_lineUp() throws IOException {
+        appendToSource("a", "b");
+        source.snapshot("s", ++clock);
+        Path both = Files.move(export(), directory.resolve("both.jsonl"));
+        appendToSource("c");
+        Files.write(both, Files.readAllLines(export()), StandardOpenOption.APPEND);
+
+        succeeds(target.importFrom(both));
+
+        assertThat(target.state("s")).isEqualTo("abc");
+    }
+
+    @Test
+    void erasureOfDeletedEvents_sparesNewerEventsWithTheirVersions() throws IOException {
+        appendToSource("a", "b");
+        source.erase("s", 0);
+        source.erase("s", 1);
+        source.call("ETRIM", "s", "ALL");
+        target.append("s", "a", START_MILLIS);
+        target.append("s", "newer", START_MILLIS + TransferStore.CENTURY_MILLIS);
+
+        succeeds(target.importFrom(export(), "--erase"));
+
+        assertThat(target.payloads("s")).containsExactly("", "newer");
+    }
+
+    private void appendToSource(String... payloads) throws IOException {
+        for (String payload : payloads) {
+            source.append("s", payload, ++clock);
+        }
+    }
+
+    private Path export(String... options) {
+        return source.exportTo(directory.resolve("export.jsonl"), options);
+    }
+
+    private void trimTarget(int kept) throws IOException {
+        target.call("ETRIM", "s", "KEEP", kept);
+        target.awaitCompaction();
+    }
+
+    private Path write(String name, int first, int end) throws IOException {
+        return Files.write(
+                directory.resolve(name),
+                IntStream.range(first, end)
+                        .mapToObj("{\"stream\":\"s\",\"name\":\"Added\",\"payload\":%d}"::formatted)
+                        .toList());
+    }
+
+    private CommandRun importFrom(Path file, boolean isPipe, String... options) throws IOException {
+        if (!isPipe) {
+            return target.importFrom(file, options);
+        }
+        InputStream original = System.in;
+        try (InputStream in = Files.newInputStream(file)) {
+            System.setIn(in);
+            return target.importFrom("-", options);
+        } finally {
+            System.setIn(original);
+        }
+    }
+
+    private static CommandRun succeeds(CommandRun run) {
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run;
+    }
+
+    private static void assertRefused(CommandRun run, String option) {
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err()).contains("%n  s%n".formatted(), option);
+    }
+}

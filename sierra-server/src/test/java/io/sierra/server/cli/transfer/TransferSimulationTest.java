@@ -1,0 +1,21 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.storage.SimulationRun;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.Seeds;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The first seeds of {@code bin/simulate --transfer}. */
+@IntegrationTest
+final class TransferSimulationTest {
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    @Scaled
+    void exportAndImport_displaceNoEvent_andBringNoDeletedOneBack() {
+        SimulationRun.assertPasses(
+                TransferSimulation.OPTION, TransferSimulation::run, Seeds.from(0, 4, 30));
+    }
+}
