@@ -17,6 +17,8 @@ import io.sierra.storage.backup.EventBackup;
 import io.sierra.storage.backup.Restore;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.Faults.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.ExpiredRange;
@@ -24,6 +26,7 @@ import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameKind;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -51,7 +54,7 @@ final class ExpiryCopiesTest {
         return InstantSource.fixed(Instant.ofEpochSecond(1_800_000_000L + backups++));
     }
 
-    private BackupManifest backUp(MemoryDevice of, BackupListener listener) throws IOException {
+    private BackupManifest backUp(Device of, BackupListener listener) throws IOException {
         StoreFiles files = StoreFiles.of(of, MetaFile.read(of));
         try (BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
             return Backup.make(files, open, listener, nextTime()).manifest();
@@ -266,6 +269,106 @@ final class ExpiryCopiesTest {
         }
     }
 
+    /** Appends, trims and compacts every segment before each read that the backup reports. */
+    @Test
+    void backupOfFiles_completes_ifSegmentsAreCompactedAllTheTime() throws IOException {
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            for (int i = 0; i < 100; i++) {
+                store.append("cart-" + i % 20, TRIMMED);
+            }
+            List<State> states = new ArrayList<>();
+            BackupListener meanwhile =
+                    new BackupListener() {
+                        @Override
+                        public void read(long lengthBytes) {
+                            try {
+                                store.append(KEPT, TRIMMED);
+                                store.trim(TRIMMED, store.head(TRIMMED));
+                                store.trimAll("cart-" + states.size());
+                                store.carryOut();
+                                states.add(store.state());
+                            } catch (IOException e) {
+                                throw new UncheckedIOException(e);
+                            }
+                        }
+                    };
+
+            BackupManifest manifest = backUp(disk, meanwhile);
+
+            assertThat(manifest.damages()).isEmpty();
+            assertThat(states).hasSameSizeAs(manifest.segments());
+            assertThat(target.list("segments/00000")).hasSameSizeAs(manifest.segments());
+            MemoryDevice restored = restore(manifest, /* isAsItWas= */ false);
+            State state = stateOf(restored);
+            assertThat(state).isIn(states);
+            try (StoreWithOrders again = new StoreWithOrders(restored)) {
+                again.carryOut();
+                assertThat(again.state()).isEqualTo(state);
+            }
+            SimulatedBackups.requireWhole(restored);
+            // No name claims a newer generation than its file has.
+            assertThat(backUp().segments())
+                    .allMatch(copy -> Markers.count(target, copy.file(), "of cart-0") == 0);
+        }
+    }
+
+    /** Compacts once while a sealed segment is copied, and once more at any later file access. */
+    @Test
+    @IntegrationTest
+    void backupOfFiles_isConsistent_wheneverCompactionInterruptsItsCut() throws IOException {
+        boolean isReached = true;
+        for (int reads = 0; isReached; reads += 3) {
+            isReached = new ExpiryCopiesTest().backUpWithCompactionAfter(reads);
+        }
+    }
+
+    private boolean backUpWithCompactionAfter(int reads) throws IOException {
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(4);
+            List<State> states = new ArrayList<>();
+            Runnable compact =
+                    () -> {
+                        try {
+                            store.fill(4);
+                            store.trim(TRIMMED, store.head(TRIMMED));
+                            store.carryOut();
+                            states.add(store.state());
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                    };
+            FaultyDevice source = new FaultyDevice(disk);
+            int[] left = {-1};
+            source.faults()
+                    .runBefore(
+                            Operation.READ,
+                            /* times= */ 1_000_000,
+                            () -> {
+                                if (left[0]-- == 0) {
+                                    compact.run();
+                                }
+                            });
+            BackupListener listener =
+                    new BackupListener() {
+                        @Override
+                        public void read(long lengthBytes) {
+                            if (states.isEmpty()) {
+                                compact.run();
+                                left[0] = reads;
+                            }
+                        }
+                    };
+
+            BackupManifest manifest = backUp(source, listener);
+
+            assertThat(manifest.damages()).as("after %d reads", reads).isEmpty();
+            assertThat(stateOf(restore(manifest, /* isAsItWas= */ false)))
+                    .as("after %d reads", reads)
+                    .isIn(states);
+            return states.size() == 2;
+        }
+    }
+
     @Test
     void restore_givesLaterOrdersForItsOwnEventsAlone() throws IOException {
         BackupManifest before;
@@ -285,20 +388,24 @@ final class ExpiryCopiesTest {
 
         try (StoreWithOrders store = new StoreWithOrders(restored)) {
             assertThat(store.store.features()).contains(Features.EXPIRED);
-            assertThat(store.events()).hasSize(4).allMatch(event -> event.streamId().equals(KEPT));
+            assertThat(store.versions(KEPT)).hasSize(4);
+            assertThat(store.events())
+                    .hasSize(12)
+                    .allMatch(event -> List.of(KEPT, TRIMMED).contains(event.streamId()));
             assertThat(store.lifeStart(ENDED)).isEqualTo(4);
             store.fill(2);
             store.carryOut();
             for (String stream : List.of(ENDED, SNAPSHOTS, RULED)) {
                 assertThat(store.versions(stream)).as(stream).containsExactly(4L, 5L);
             }
-            assertThat(store.versions(TRIMMED)).containsExactly(8L, 9L, 10L, 11L);
+            // Its trim kept only events that are newer than the backup.
+            assertThat(store.versions(TRIMMED)).hasSize(12).startsWith(0L).endsWith(11L);
         }
         SimulatedBackups.requireWhole(restored);
     }
 
     @Test
-    void restore_keepsPositionsAndTheNewestSnapshot_andEndsNoLifeTwice() throws IOException {
+    void restore_keepsPositionsAndSnapshots_andEndsNoLifeTwice() throws IOException {
         String positions = "$processor-mail";
         BackupManifest before;
         try (StoreWithOrders store = new StoreWithOrders(disk)) {
@@ -315,7 +422,7 @@ final class ExpiryCopiesTest {
 
         try (StoreWithOrders store = new StoreWithOrders(restore(before, /* isAsItWas= */ false))) {
             assertThat(store.versions(ENDED)).containsExactly(1L, 2L);
-            assertThat(store.versions(SNAPSHOTS)).containsExactly(2L);
+            assertThat(store.versions(SNAPSHOTS)).containsExactly(1L, 2L);
             assertThat(store.versions(positions)).containsExactly(0L, 1L);
         }
     }

@@ -119,11 +119,16 @@ final class RandomAppends {
     private NewEvent event(int inTransaction) {
         byte[] name = new byte[nameLengthBytes()];
         byte[] metadata = new byte[random.nextInt(30)];
+        String stream = "stream-" + random.nextInt(streams);
+        if (hasSnapshots && random.nextInt(5) == 0) {
+            stream += "~";
+            if (random.nextInt(8) > 0) {
+                int kind = random.nextInt(6) == 0 ? 2 : 1;
+                metadata = NewEvents.utf8(RestoreModel.snapshotMetadata(kind, random.nextInt(20)));
+            }
+        }
         return new NewEvent(
-                StreamId.of(
-                        "stream-"
-                                + random.nextInt(streams)
-                                + (hasSnapshots && random.nextInt(5) == 0 ? "~" : "")),
+                StreamId.of(stream),
                 name,
                 random.nextInt(3) == 0 ? null : NewEvents.id(nextId++),
                 inTransaction == 1 ? expectedVersion() : new ExpectedVersion.Any(),

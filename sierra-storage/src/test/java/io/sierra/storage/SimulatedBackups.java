@@ -25,7 +25,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
@@ -137,8 +136,8 @@ final class SimulatedBackups {
     }
 
     /**
-     * Makes a last backup and restores any. The new store has the events of that one which are left
-     * now, and the heads of that time.
+     * Makes a last backup and restores any. The new store has the events that {@link RestoreModel}
+     * expects, and the heads of that time.
      */
     void checkRestore(MemoryDevice disk, StoreOptions options, StoreModel model)
             throws IOException {
@@ -153,24 +152,29 @@ final class SimulatedBackups {
                     .isEmpty();
         }
         requireWhole(restored);
-        try (EventStore store =
-                EventStore.open(
-                        restored,
-                        options.withEraseDelayMillis(Integer.MAX_VALUE),
-                        SegmentLengths.DEFAULT,
-                        new SteppedBackground(2),
-                        clock,
-                        /* seed= */ 0)) {
+        try (EventStore store = open(restored, options);
+                EventStore original = open(disk.copy(), options)) {
             for (BackupManifest.PartitionEnd end : manifests.get(number).partitions()) {
+                int events = (int) end.events();
                 compare(
                         store,
-                        model.eventsIn(end.partitionId()).subList(0, (int) end.events()),
-                        model);
+                        model.eventsIn(end.partitionId()).subList(0, events),
+                        new RestoreModel(model, original, end.partitionId(), events));
             }
         }
     }
 
-    private static void compare(EventStore store, List<StoredEvent> all, StoreModel model)
+    private EventStore open(MemoryDevice device, StoreOptions options) throws IOException {
+        return EventStore.open(
+                device,
+                options.withEraseDelayMillis(Integer.MAX_VALUE),
+                SegmentLengths.DEFAULT,
+                new SteppedBackground(2),
+                clock,
+                /* seed= */ 0);
+    }
+
+    private static void compare(EventStore store, List<StoredEvent> all, RestoreModel expected)
             throws IOException {
         int partitionId = all.getFirst().partitionId();
         Map<String, StoredEvent> last = new HashMap<>();
@@ -182,14 +186,7 @@ final class SimulatedBackups {
                 all.size() - 1,
                 Long.MAX_VALUE,
                 event -> found.add(StoredEvent.of(event)));
-        // The newest snapshot may stay.
-        found.removeIf(event ->
-                model.isExpired(event)
-                        && event.streamId().endsWith("~")
-                        && event.streamVersion()
-                                == Objects.requireNonNull(last.get(event.streamId()))
-                                        .streamVersion());
-        ModelComparison.requireEqual(found, model.liveOf(all), "restored partition " + partitionId);
+        expected.check(found);
         last.remove(Erasure.STREAM.toString());
         for (StoredEvent event : last.values()) {
             assertThat(

@@ -312,7 +312,7 @@ final class StoreModel {
     }
 
     /** Ignores where the order's ranges begin: all before that has to be gone, too. */
-    private static boolean names(Erasure order, StoredEvent event) {
+    static boolean names(Erasure order, StoredEvent event) {
         String stream = event.streamId();
         return switch (order.expiry()) {
             case null -> false;

@@ -43,6 +43,8 @@ final class Failures {
                     case WrongSettingException setting -> String.valueOf(setting.getMessage());
                     case IOException io when io.getClass() == IOException.class ->
                             String.valueOf(io.getMessage());
+                    case IOException io when io.getClass().getName().startsWith("io.sierra.") ->
+                            reasonOf(io);
                     case IOException io -> io.toString();
                     default -> null;
                 };

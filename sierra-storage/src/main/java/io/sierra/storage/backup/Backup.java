@@ -1,6 +1,5 @@
 package io.sierra.storage.backup;
 
-import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupCut.CutSegment;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
@@ -40,13 +39,16 @@ import java.util.TreeSet;
  * <p>A copy that does not verify gets another name than a good one would have, so it never takes
  * the place of a good one and is never used again. The manifest comes last: until it is there, the
  * backup does not exist, and earlier ones are unchanged.
+ *
+ * <p>Compaction replaces a sealed segment with a new <i>generation</i>. A copy is valid with every
+ * cut that was taken after its generation was written, because that cut has the tombstones for all
+ * that the copy lacks. So sealed segments are copied first, in whichever generation they have. If
+ * one is newer than the cut, the backup takes a second cut, with the segments that it still has to
+ * copy {@linkplain PinnedSegments pinned}. No copy is made twice, and no third cut is needed.
  */
 public final class Backup {
     /** Room left for manifests, and for the target's file system. */
     private static final long RESERVED_BYTES = 1 << 20;
-
-    /** Cuts after which a store counts as one whose files never stand still for long enough. */
-    private static final int MAX_CUTS = 20;
 
     private final StoreFiles store;
     private final BackupTarget target;
@@ -55,11 +57,14 @@ public final class Backup {
     private final SegmentCopier copier;
     private final Map<String, SegmentCopy> undamaged = new HashMap<>();
 
-    /** Last segment of the cut, by bucket. */
-    private final Map<Integer, CutSegment> lastSegments = new HashMap<>();
+    /** Copies of segments that are not the last of their bucket, by path in the store. */
+    private final Map<String, SegmentCopy> sealed = new HashMap<>();
 
-    /** Time of each segment's last rewrite, as it was before the cut. */
-    private final Map<SegmentId, Long> rewrittenNanos = new HashMap<>();
+    /** Time of each segment's last compaction before the first cut. */
+    private final Map<SegmentId, Long> generations = new HashMap<>();
+
+    /** Whether a segment was compacted after the first cut. */
+    private boolean isCutOutdated;
 
     private long copiedBytes;
     private int copiedFiles;
@@ -101,56 +106,48 @@ public final class Backup {
                     .filter(copy -> copy.damages().isEmpty())
                     .forEach(copy -> undamaged.put(copy.file(), copy));
         }
-        for (int cuts = 1; ; cuts++) {
-            try {
-                return makeOfCut(start);
-            } catch (RewrittenException e) {
-                if (cuts == MAX_CUTS) {
-                    throw e;
+        noteGenerations();
+        BackupCut cut = BackupCut.of(store);
+        requireRoom(store, cut);
+        reportPartitionsOutOfService();
+        for (CutSegment segment : cut.segments()) {
+            if (!segment.isLast()) {
+                sealed.put(segment.id().dataFile(), copyOf(store, segment));
+            }
+        }
+        try (StoreFiles pinned = PinnedSegments.of(store, path -> !sealed.containsKey(path))) {
+            for (CutSegment segment : cut.segments()) {
+                if (segment.isLast()) {
+                    checkGeneration(pinned, segment.id());
                 }
             }
+            if (isCutOutdated) {
+                cut = BackupCut.of(pinned);
+                requireRoom(pinned, cut);
+            }
+            return finish(pinned, cut, start);
         }
     }
 
-    /**
-     * A segment was written again after the cut. It may lack events whose order to expire is not in
-     * the cut, and the last versions of streams whose later events are not.
-     */
-    private static final class RewrittenException extends IOException {
-        private static final long serialVersionUID = 1;
-
-        RewrittenException(String file) {
-            super(
-                    file
-                            + " was written again during the backup, as others were in %d attempts before: raise erase.delay_ms"
-                                    .formatted(MAX_CUTS - 1));
-        }
-    }
-
-    private void noteRewrites() throws IOException {
+    private void noteGenerations() throws IOException {
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             for (SegmentFile file : store.segments(bucketId)) {
-                rewrittenNanos.put(file.id(), rewrittenNanosOf(file.id()));
+                generations.put(file.id(), generationOf(store, file.id()));
             }
         }
     }
 
-    private long rewrittenNanosOf(SegmentId id) {
+    private static long generationOf(StoreFiles files, SegmentId id) {
         try {
-            return store.erasedNanos(id);
+            return files.erasedNanos(id);
         } catch (IOException _) { // copying meets the same, and reports it
             return 0;
         }
     }
 
-    /** Requires the file of the cut; to be called once it is open, as it cannot change then. */
-    private void requireNotRewritten(SegmentId id) throws IOException {
-        long nanos = rewrittenNanosOf(id);
-        if (nanos != 0
-                && nanos != rewrittenNanos.getOrDefault(id, 0L)
-                && metaNow().features().contains(Features.EXPIRED)) {
-            throw new RewrittenException(store.describe(id.dataFile()));
-        }
+    private void checkGeneration(StoreFiles pinned, SegmentId id) {
+        long generation = generationOf(pinned, id);
+        isCutOutdated |= generation != 0 && generation != generations.getOrDefault(id, 0L);
     }
 
     /** Settings with the features that a server has added since the store was opened here. */
@@ -158,20 +155,12 @@ public final class Backup {
         return MetaFile.readIfUndamaged(store.device()).orElse(store.meta());
     }
 
-    private Result makeOfCut(Instant start) throws IOException {
-        noteRewrites();
-        BackupCut cut = BackupCut.of(store);
-        cut.segments()
-                .forEach(segment -> lastSegments.put(segment.file().id().bucketId(), segment));
-        requireRoom(cut);
-        reportPartitionsOutOfService();
+    /** Copies the remaining segments of the final cut, and writes the manifest. */
+    private Result finish(StoreFiles pinned, BackupCut cut, Instant start) throws IOException {
         List<SegmentCopy> copies = new ArrayList<>();
         for (CutSegment segment : cut.segments()) {
-            SegmentCopy copy = copyOf(segment);
-            copies.add(copy);
-            if (copy.damages().isEmpty()) {
-                undamaged.put(copy.file(), copy); // for the next cut
-            }
+            SegmentCopy copy = sealed.get(segment.id().dataFile());
+            copies.add(copy == null ? copyOf(pinned, segment) : copy);
         }
         for (int bucketId : new TreeSet<>(copies.stream().map(SegmentCopy::bucketId).toList())) {
             target.device().syncDirectory(target.segmentsDirectory(bucketId));
@@ -188,14 +177,15 @@ public final class Backup {
         return new Result(manifest, copiedFiles, copiedBytes);
     }
 
-    private void requireRoom(BackupCut cut) throws IOException {
+    private void requireRoom(StoreFiles files, BackupCut cut) throws IOException {
         long needed = 0;
         for (CutSegment segment : cut.segments()) {
-            if (target.lengthOf(pathOf(segment)) != segment.end()) {
-                needed += packedBytes(segment).orElse(segment.end());
+            if (!sealed.containsKey(segment.id().dataFile())
+                    && target.lengthOf(pathOf(files, segment)) != segment.end()) {
+                needed += packedBytes(files, segment).orElse(segment.end());
             }
         }
-        listener.planned(needed);
+        listener.planned(copiedBytes + needed);
         long usable = target.device().usableBytes();
         if (needed + RESERVED_BYTES > usable) {
             throw new IOException(
@@ -206,18 +196,21 @@ public final class Backup {
     }
 
     /** Path of the copy that the target has, else of the one that would be made. */
-    private String pathOf(CutSegment segment) throws IOException {
-        String plain = pathOf(target, segment.file().id(), segment.identity());
+    private String pathOf(StoreFiles files, CutSegment segment) throws IOException {
+        String plain = pathOf(target, segment.id(), segment.identity());
         String packed = plain.replace(".evts", BackupTarget.PACKED_SUFFIX);
         if (segment.file().kind() == Kind.OPEN || target.device().exists(plain)) {
             return plain;
         }
-        return target.device().exists(packed) || packedBytes(segment).isPresent() ? packed : plain;
+        return target.device().exists(packed) || packedBytes(files, segment).isPresent()
+                ? packed
+                : plain;
     }
 
     /** Length of a segment's file if it is packed and can be copied as it is. */
-    private OptionalLong packedBytes(CutSegment segment) throws IOException {
-        try (DeviceFile source = store.device().openForReading(segment.file().id().dataFile())) {
+    private static OptionalLong packedBytes(StoreFiles files, CutSegment segment)
+            throws IOException {
+        try (DeviceFile source = files.device().openForReading(segment.id().dataFile())) {
             return staysPacked(segment, source)
                     ? OptionalLong.of(source.stored().size())
                     : OptionalLong.empty();
@@ -227,10 +220,10 @@ public final class Backup {
     }
 
     /** Not the last segment of a bucket in the backup: a restored store appends to that one. */
-    private boolean staysPacked(CutSegment segment, DeviceFile source) throws IOException {
+    private static boolean staysPacked(CutSegment segment, DeviceFile source) throws IOException {
         return source.isPacked()
                 && BackupTarget.logBytes(source) == segment.end()
-                && !segment.equals(lastSegments.get(segment.file().id().bucketId()));
+                && !segment.isLast();
     }
 
     /** Path in a target of the segment with this identity. */
@@ -239,8 +232,8 @@ public final class Backup {
                 .formatted(target.segmentsDirectory(id.bucketId()), id.segmentNumber(), identity);
     }
 
-    private SegmentCopy copyOf(CutSegment segment) throws IOException {
-        String path = pathOf(segment);
+    private SegmentCopy copyOf(StoreFiles files, CutSegment segment) throws IOException {
+        String path = pathOf(files, segment);
         long length = target.lengthOf(path);
         SegmentCopy noted = undamaged.get(path);
         if (noted != null && length == noted.lengthBytes()) {
@@ -257,8 +250,10 @@ public final class Backup {
         if (segment.file().kind() == Kind.MISSING) {
             return missing(segment);
         }
-        try {
-            return copy(segment, path);
+        // Name and contents come from one open file: later backups trust the name's generation.
+        try (StoreFiles pinned = PinnedSegments.of(files, segment.id().dataFile()::equals)) {
+            checkGeneration(pinned, segment.id());
+            return copy(pinned, segment.in(pinned), path);
         } catch (NoSuchFileException | FileNotFoundException _) {
             return missing(segment);
         }
@@ -279,7 +274,7 @@ public final class Backup {
     private void reportDamage(CutSegment segment) {
         segment.damages().forEach(damage -> listener.damaged(damage.problem()));
         if (segment.file().kind() == Kind.MISSING) {
-            listener.damaged(store.describe(segment.file().id().dataFile()) + " is missing");
+            listener.damaged(store.describe(segment.id().dataFile()) + " is missing");
         }
     }
 
@@ -293,20 +288,20 @@ public final class Backup {
     }
 
     private SegmentCopy missing(CutSegment segment) {
-        SegmentId id = segment.file().id();
+        SegmentId id = segment.id();
         String problem = store.describe(id.dataFile()) + " is missing";
         listener.damaged(problem);
         return new SegmentCopy(id.bucketId(), id.segmentNumber(), "", 0, "", List.of(problem));
     }
 
-    private SegmentCopy copy(CutSegment segment, String path) throws IOException {
+    private SegmentCopy copy(StoreFiles pinned, CutSegment segment, String path)
+            throws IOException {
         Device device = target.device();
         String temporaryPath = path + AtomicFile.TEMPORARY_SUFFIX;
         SegmentCopier.Copied copied;
         long length;
         boolean isPacked;
-        try (DeviceFile source = store.device().openForReading(segment.file().id().dataFile())) {
-            requireNotRewritten(segment.file().id());
+        try (DeviceFile source = pinned.device().openForReading(segment.id().dataFile())) {
             isPacked = staysPacked(segment, source);
             length = isPacked ? source.stored().size() : segment.end();
             copied =
@@ -317,9 +312,9 @@ public final class Backup {
         segment.damages().forEach(damage -> found.add(damage.problem())); // such as a cut-off end
         List<String> damages = List.copyOf(found);
         damages.forEach(listener::damaged);
-        // An erasure may have packed the segment since its path was chosen.
+        // The segment may have been compacted since its path was chosen.
         String name =
-                pathOf(target, segment.file().id(), segment.identity())
+                pathOf(target, segment.id(), segment.identity())
                         .replace(
                                 ".evts",
                                 (damages.isEmpty()
@@ -333,14 +328,14 @@ public final class Backup {
     }
 
     private List<String> damagesOf(CutSegment segment, String path) throws IOException {
-        SegmentId id = segment.file().id();
+        SegmentId id = segment.id();
         return SegmentCopier.verify(
                 target.device(), path, id, store.describe(id.dataFile()), segment.end());
     }
 
     private static SegmentCopy noted(
             CutSegment segment, String path, String sha256, List<String> damages) {
-        SegmentId id = segment.file().id();
+        SegmentId id = segment.id();
         return new SegmentCopy(
                 id.bucketId(), id.segmentNumber(), path, segment.end(), sha256, damages);
     }

@@ -53,12 +53,36 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
     /**
      * A segment up to the cut.
      *
-     * @param end exclusive end of what is copied
      * @param identity the same for segments that hold the same log up to the same end, whether they
      *     are sealed or not
-     * @param damages that were met if it had to be read
+     * @param isLast whether it is the last segment of its bucket in the cut
      */
-    record CutSegment(SegmentFile file, long end, String identity, List<Damage> damages) {}
+    record CutSegment(SegmentFile file, LogEnd logEnd, String identity, boolean isLast) {
+        /** Identifies the segment by the generation of its file that {@code store} reads. */
+        static CutSegment of(StoreFiles store, SegmentFile file, LogEnd end, boolean isLast) {
+            String identity = BackupCut.identity(file.id(), changedNanos(store, file), end);
+            return new CutSegment(file, end, identity, isLast);
+        }
+
+        /** The same part of the log, in the generation that {@code store} reads. */
+        CutSegment in(StoreFiles store) {
+            return of(store, file, logEnd, isLast);
+        }
+
+        SegmentId id() {
+            return file.id();
+        }
+
+        /** Exclusive end of the bytes to copy. */
+        long end() {
+            return logEnd.fileOffset();
+        }
+
+        /** Corruption that was found if the segment had to be read. */
+        List<Damage> damages() {
+            return logEnd.damages();
+        }
+    }
 
     static BackupCut of(StoreFiles store) throws IOException {
         Map<Integer, LogTail> tails = new TreeMap<>();
@@ -70,6 +94,11 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
             }
         }
         boolean isOfOneInstant = followToOneInstant(List.copyOf(tails.values()));
+        if (tails.size() == 1 || !isOfOneInstant) {
+            for (LogTail tail : tails.values()) {
+                tail.catchUp();
+            }
+        }
         return cutAt(tails, store, isOfOneInstant);
     }
 
@@ -94,22 +123,14 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             LogTail tail = tails.get(bucketId);
             LogEnd last = LogEnd.of(0, List.of());
-            for (SegmentFile file : store.segments(bucketId)) {
-                if (tail != null && tail.isBefore(file.id())) {
-                    break; // newer than the cut
-                }
-                if (file.kind() != Kind.NOT_BEGUN) {
-                    last =
-                            tail != null && tail.isIn(file.id())
-                                    ? tail.end()
-                                    : endOf(store, file, last);
-                    segments.add(
-                            new CutSegment(
-                                    file,
-                                    last.fileOffset(),
-                                    identity(file.id(), changedNanos(store, file), last),
-                                    last.damages()));
-                }
+            List<SegmentFile> files =
+                    store.segments(bucketId).stream()
+                            .takeWhile(file -> tail == null || !tail.isBefore(file.id()))
+                            .filter(file -> file.kind() != Kind.NOT_BEGUN)
+                            .toList();
+            for (SegmentFile file : files) {
+                last = tail != null && tail.isIn(file.id()) ? tail.end() : endOf(store, file, last);
+                segments.add(CutSegment.of(store, file, last, file.equals(files.getLast())));
             }
             last.positions().stream()
                     .filter(position -> position.nextSequence() > 0)

@@ -16,6 +16,12 @@ public interface BackupListener {
     /** Tells how many orders to expire were given again that are later than the restored backup. */
     default void expired(int orders) {}
 
+    /** Describes a deletion from a later backup that the restore applied. */
+    default void applied(String deletion) {}
+
+    /** Describes a deletion from a later backup that the restore skipped, with the reason. */
+    default void skipped(String deletion) {}
+
     /** Names a later backup whose erasures are not carried out: its store went another way. */
     default void ofAnotherHistory(String backupId) {}
 

@@ -272,6 +272,11 @@ public final class BackupTarget implements AutoCloseable {
         for (BackupManifest manifest : manifests) {
             manifest.segments().stream().map(SegmentCopy::file).forEach(needed::add);
         }
+        for (String name : device.list(MANIFESTS)) {
+            if (name.endsWith(AtomicFile.TEMPORARY_SUFFIX)) {
+                device.delete(MANIFESTS + "/" + name);
+            }
+        }
         for (String bucket : device.list(SEGMENTS)) {
             String directory = SEGMENTS + "/" + bucket;
             for (String name : device.list(directory)) {

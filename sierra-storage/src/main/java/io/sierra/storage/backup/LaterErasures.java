@@ -1,13 +1,17 @@
 package io.sierra.storage.backup;
 
-import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.LaterExpiries.Snapshot;
+import io.sierra.storage.backup.LaterExpiries.Tombstone;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
-import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.internal.SnapshotStreams;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
@@ -15,6 +19,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -30,14 +35,16 @@ import org.jspecify.annotations.Nullable;
  * each of its partitions. Where that one has expired, the last one before it has to do.
  */
 final class LaterErasures {
+    private static final String NOT_APPLIED = "; any tombstones there are not applied";
+
     private final BackupTarget source;
     private final BackupManifest manifest;
     private final BackupListener listener;
     private final Erasures erasures = new Erasures();
-    private final LaterExpiries expiries = new LaterExpiries();
+    private final LaterExpiries expiries;
 
     /** Orders among them, without their segments. */
-    private final Set<Order> taken = new HashSet<>();
+    private final Set<Tombstone> taken = new LinkedHashSet<>();
 
     /** Sequence of the last event in the restored backup, by partition id. */
     private final Map<Integer, Long> lastSequences = new HashMap<>();
@@ -47,13 +54,6 @@ final class LaterErasures {
 
     /** Place of an event. */
     private record Place(int partitionId, long sequence) {}
-
-    /**
-     * An order, without its segment.
-     *
-     * @param key of the stream that it trims; null if it does not
-     */
-    private record Order(Erasure erasure, @Nullable PartitionKey key) {}
 
     /** An event and where it is. */
     private record Marked(Place place, int segmentNumber, Mark mark) {}
@@ -66,10 +66,12 @@ final class LaterErasures {
      *
      * @param orders in the order of the files
      * @param marks of the last events up to {@link #lastSequences}, by partition id
+     * @param snapshots the kinds of snapshot stored after the restored backup
      */
-    private record Found(Map<Place, Order> orders, Map<Integer, Marked> marks) {
+    private record Found(
+            Map<Place, Tombstone> orders, Map<Integer, Marked> marks, Set<Snapshot> snapshots) {
         Found() {
-            this(new LinkedHashMap<>(), new HashMap<>());
+            this(new LinkedHashMap<>(), new HashMap<>(), new HashSet<>());
         }
     }
 
@@ -79,9 +81,12 @@ final class LaterErasures {
         this.source = source;
         this.manifest = manifest;
         this.listener = listener;
+        this.expiries = new LaterExpiries(listener);
         manifest.partitions()
                 .forEach(end -> lastSequences.put(end.partitionId(), end.lastSequence()));
-        for (BackupManifest later : source.contents().readable()) {
+        BackupTarget.Contents contents = source.contents();
+        contents.problems().forEach(problem -> listener.damaged(problem + NOT_APPLIED));
+        for (BackupManifest later : contents.readable()) {
             if (later.id().compareTo(manifest.id()) > 0) {
                 takeFrom(later);
             }
@@ -90,22 +95,26 @@ final class LaterErasures {
 
     private void takeFrom(BackupManifest later) throws IOException {
         Found theirs = onlyIn(later, manifest);
-        if (taken.containsAll(theirs.orders.values())) {
+        boolean hasNewTombstones = !taken.containsAll(theirs.orders.values());
+        if (!hasNewTombstones && (expiries.isEmpty() || theirs.snapshots.isEmpty())) {
             return;
         }
         if (!goesOn(later, theirs.marks, onlyIn(manifest, later).marks)) {
-            listener.ofAnotherHistory(later.id());
+            if (hasNewTombstones) {
+                listener.ofAnotherHistory(later.id());
+            }
             return;
         }
-        for (Order order : theirs.orders.values()) {
-            if (!taken.add(order)) {
+        theirs.snapshots.forEach(expiries::add);
+        for (Tombstone tombstone : theirs.orders.values()) {
+            if (!taken.add(tombstone)) {
                 continue;
             }
-            if (order.erasure.expiry() != null) {
-                expiries.add(order.erasure, order.key);
+            if (tombstone.erasure().expiry() != null) {
+                expiries.add(tombstone);
             } else {
                 // Two histories that go on from this one give their orders the same numbers.
-                erasures.add(order.erasure.withNumber(taken.size()));
+                erasures.add(tombstone.erasure().withNumber(taken.size()));
             }
         }
     }
@@ -167,6 +176,7 @@ final class LaterErasures {
                 }
                 all.orders.putAll(found.orders);
                 all.marks.putAll(found.marks);
+                all.snapshots.addAll(found.snapshots);
             }
         }
         return all;
@@ -180,9 +190,12 @@ final class LaterErasures {
             return found;
         }
         try (FrameWalk frames = source.walk(copy, idOf(copy))) {
-            while (frames.nextValid()) {
-                if (frames.frame().kind().hasEvents()) {
+            while (frames.next()) {
+                DamagedRange damage = frames.damage();
+                if (damage == null && frames.frame().kind().hasEvents()) {
                     note(frames.frame(), found);
+                } else if (damage != null && !manifest.segments().contains(copy)) {
+                    listener.damaged(damage.problem() + NOT_APPLIED);
                 }
             }
         }
@@ -198,9 +211,10 @@ final class LaterErasures {
         if (order != null && !(isRestored && order.expiry() != null)) {
             found.orders.put(
                     new Place(partitionId, frame.firstSequence()),
-                    new Order(
-                            order.inSegment(0),
-                            order.expiry() instanceof Expiry.Trim ? keyIn(frame) : null));
+                    Tombstone.of(order.inSegment(0), payloadOf(frame)));
+        }
+        if (!isRestored) {
+            noteSnapshots(frame, found.snapshots);
         }
         if (isRestored) {
             long sequence = Math.min(last, frame.endSequence() - 1);
@@ -213,11 +227,26 @@ final class LaterErasures {
         }
     }
 
-    private static PartitionKey keyIn(FrameReader order) throws IOException {
-        order.moveToEvent(0);
-        byte[] payload = new byte[order.payloadLengthBytes()];
-        order.copyPayload(payload, 0);
-        return Erasure.keyIn(payload);
+    private static byte[] payloadOf(FrameReader tombstone) {
+        tombstone.moveToEvent(0);
+        byte[] payload = new byte[tombstone.payloadLengthBytes()];
+        tombstone.copyPayload(payload, 0);
+        return payload;
+    }
+
+    private static void noteSnapshots(FrameReader frame, Set<Snapshot> snapshots) {
+        for (frame.rewindEvents(); frame.nextEvent(); ) {
+            StreamId base = SnapshotStreams.baseOf(frame.streamId());
+            if (base != null) {
+                byte[] metadata = new byte[frame.metadataLengthBytes()];
+                frame.copyMetadata(metadata, 0);
+                SnapshotStreams.Header header = SnapshotStreams.headerOf(metadata);
+                snapshots.add(
+                        new Snapshot(
+                                new RestoredStream(frame.partitionId(), base, frame.partitionKey()),
+                                header == null ? TrimLimit.UNKNOWN_KIND : header.kind()));
+            }
+        }
     }
 
     private static Mark markOf(FrameReader frame, long sequence) {
@@ -246,11 +275,41 @@ final class LaterErasures {
 
     /** Writes a restored segment again if it has something of them; returns whether it had. */
     boolean applyTo(SegmentCopy copy, Device device, long nowNanos) throws IOException {
-        if (erasures.isEmpty() || !copy.damages().isEmpty()) {
+        if (erasures.isEmpty()) {
             return false;
         }
+        if (!copy.damages().isEmpty()) {
+            storeErasuresOf(copy.bucketId());
+        }
+        try {
+            return rewrite(copy, device, nowNanos);
+        } catch (CorruptSegmentException e) {
+            if (copy.damages().isEmpty()) {
+                throw e;
+            }
+            listener.skipped("erasing from a corrupt file: " + e.getMessage());
+            return false;
+        }
+    }
+
+    /** Corrupt parts cannot be rewritten, so the restored store needs the tombstones themselves. */
+    private void storeErasuresOf(int bucketId) {
+        for (Tombstone tombstone : taken) {
+            Erasure erasure = tombstone.erasure();
+            if (erasure.expiry() == null
+                    && manifest.store().partitioning().bucketOf(erasure.partitionId())
+                            == bucketId) {
+                expiries.add(tombstone);
+            }
+        }
+    }
+
+    private boolean rewrite(SegmentCopy copy, Device device, long nowNanos) throws IOException {
         SegmentId id = idOf(copy);
         SegmentEraser eraser = new SegmentEraser(id, erasures::concern, /* isDead= */ _ -> false);
+        if (!copy.damages().isEmpty()) {
+            var _ = eraser.passingDamage();
+        }
         boolean isNeeded =
                 eraser.isNeeded(device.openForReading(id.dataFile()), copy.lengthBytes());
         if (isNeeded) {

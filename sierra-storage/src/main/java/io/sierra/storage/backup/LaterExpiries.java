@@ -2,7 +2,6 @@ package io.sierra.storage.backup;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
@@ -10,157 +9,284 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryOrders;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders to expire that came after the restored backup. They are given again in the restored store,
- * for the events that it has: as they stand, they would name versions and sequences that its next
- * appends get. So its log has an order for all that is gone, and tells where lives begin.
+ * Applies the tombstones of later backups to a restored store. Each is created anew for the events
+ * that the store has, because the original names versions and sequences that new appends will get.
+ *
+ * <p>Erasures, deletions of whole streams and expiry by age always apply. Of a stream's other
+ * trims, the largest within its {@link TrimLimit} applies.
  */
 final class LaterExpiries {
+    /** Tombstones that share a sync. */
+    private static final int BATCH_SIZE = 1_000;
 
-    /** Orders that share a sync. */
-    private static final int BATCH_ORDERS = 1_000;
+    /**
+     * A tombstone in a later backup.
+     *
+     * @param key of its stream; meaningless for a prefix
+     */
+    record Tombstone(Erasure erasure, PartitionKey key, TrimDetails details) {
+        static Tombstone of(Erasure erasure, byte[] payload) throws IOException {
+            return new Tombstone(
+                    erasure,
+                    erasure.expiry() instanceof Expiry.Prefix
+                            ? Erasure.keyOf(erasure.partitionId())
+                            : Erasure.keyIn(payload),
+                    TrimDetails.parse(payload));
+        }
 
-    private record Stream(int partitionId, StreamId id, PartitionKey key) {}
-
-    /** Version before which a stream's events go, or all of them with its life. */
-    private record Trim(long beforeVersion, boolean isAll) {
-        Trim and(Trim other) {
-            return new Trim(Math.max(beforeVersion, other.beforeVersion), isAll || other.isAll);
+        RestoredStream stream() {
+            return new RestoredStream(erasure.partitionId(), erasure.streamId(), key);
         }
     }
 
-    private final Map<Stream, Trim> trims = new LinkedHashMap<>();
-    private final List<Erasure> prefixes = new ArrayList<>();
-    private final List<CompletableFuture<AppendResult>> underWay = new ArrayList<>();
-    private int given;
+    /** A kind of snapshot that a stream has in a later backup. */
+    record Snapshot(RestoredStream stream, String kind) {}
 
-    /**
-     * Takes an order; those of a partition come oldest first.
-     *
-     * @param key of the stream that it trims; null if it is for a prefix
-     */
-    void add(Erasure order, @Nullable PartitionKey key) {
-        if (order.expiry() instanceof Expiry.Trim trim) {
-            // Groups and processors drop old positions for newer ones, which are not restored.
-            if (trim.isAll() || order.streamId().utf8()[0] != '$') {
-                trims.merge(
-                        new Stream(
-                                order.partitionId(), order.streamId(), Objects.requireNonNull(key)),
-                        new Trim(order.lastVersion() + 1, trim.isAll()),
-                        Trim::and);
+    /** The later trims of a stream, each as the first version that it kept. */
+    private static final class Trims {
+        boolean isAll;
+        long byAge;
+        final NavigableSet<Long> partial = new TreeSet<>();
+    }
+
+    private final Map<RestoredStream, Trims> trims = new LinkedHashMap<>();
+    private final Map<RestoredStream, Set<String>> snapshotKinds = new HashMap<>();
+    private final List<Tombstone> prefixes = new ArrayList<>();
+    private final Set<Tombstone> erasures = new LinkedHashSet<>();
+    private final List<CompletableFuture<AppendResult>> inFlight = new ArrayList<>();
+
+    /** A prefix has tombstones in many partitions, and is reported once. */
+    private final Set<String> reportedPrefixes = new HashSet<>();
+
+    private final BackupListener listener;
+    private int stored;
+
+    LaterExpiries(BackupListener listener) {
+        this.listener = listener;
+    }
+
+    /** Adds a tombstone; those of a partition come oldest first. */
+    void add(Tombstone tombstone) {
+        Erasure erasure = tombstone.erasure;
+        switch (erasure.expiry()) {
+            case null -> erasures.add(tombstone);
+            case Expiry.Prefix _ -> prefixes.add(tombstone);
+            case Expiry.Trim trim -> {
+                // Groups and processors drop old checkpoints for newer ones, which are not
+                // restored.
+                if (trim.isAll() || erasure.streamId().utf8()[0] != '$') {
+                    Trims ofStream = trims.computeIfAbsent(tombstone.stream(), _ -> new Trims());
+                    ofStream.isAll |= trim.isAll();
+                    if (tombstone.details.isByAge()) {
+                        ofStream.byAge = Math.max(ofStream.byAge, erasure.lastVersion() + 1);
+                    } else {
+                        ofStream.partial.add(erasure.lastVersion() + 1);
+                    }
+                }
             }
-        } else {
-            prefixes.add(order);
         }
+    }
+
+    void add(Snapshot snapshot) {
+        kindsOf(snapshot.stream).add(snapshot.kind);
+    }
+
+    private Set<String> kindsOf(RestoredStream stream) {
+        return snapshotKinds.computeIfAbsent(stream, _ -> new HashSet<>());
     }
 
     boolean isEmpty() {
-        return trims.isEmpty() && prefixes.isEmpty();
+        return trims.isEmpty() && prefixes.isEmpty() && erasures.isEmpty();
     }
 
     /**
-     * Gives the orders, except in partitions that are out of service.
+     * Stores the tombstones, except in offline partitions.
      *
      * @param device with all of a store that has these settings
-     * @return number of those that concern its events
+     * @return number of tombstones stored
      */
-    int giveIn(Device device, MetaFile meta) throws IOException {
+    int applyTo(Device device, MetaFile meta) throws IOException {
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(meta.partitionCount(), meta.bucketCount())
                         .withSegmentSizeBytes(meta.segmentSizeBytes());
         try (EventStore store = EventStore.open(device, options)) {
             long[] ends = store.reader().watermarks(meta.partitioning());
-            for (Map.Entry<Stream, Trim> trim : trims.entrySet()) {
-                Stream stream = trim.getKey();
-                if (store.failureOf(stream.partitionId()) == null) {
-                    EraseOrder order =
-                            orderOf(
-                                    stream,
-                                    trim.getValue(),
-                                    store.reader(),
-                                    ends[stream.partitionId()]);
-                    if (order != null) {
-                        give(store, stream.partitionId(), order.event());
-                    }
-                }
+            trims.keySet()
+                    .removeIf(stream ->
+                            isOffline(store, stream.partitionId(), stream.id() + ": trim"));
+            for (RestoredStream stream : trims.keySet()) {
+                kindsOf(stream).addAll(TrimLimit.kindsOf(stream, store.reader()));
             }
-            for (Erasure order : prefixes) {
-                int id = order.partitionId();
-                long end = Math.min(order.lastSequence() + 1, ends[id]);
-                if (order.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
-                        && order.firstSequence() < end
-                        && store.failureOf(id) == null) {
-                    give(
-                            store,
-                            id,
-                            ExpiryOrders.prefix(id, prefix, except, order.firstSequence(), end));
-                }
+            for (Tombstone erasure : erasures) {
+                erase(store, erasure);
             }
-            awaitAnswers();
+            for (Tombstone prefix : prefixes) {
+                expire(store, prefix, ends[prefix.erasure.partitionId()]);
+            }
+            for (Map.Entry<RestoredStream, Trims> entry : trims.entrySet()) {
+                trimUnconditionally(store, entry.getKey(), entry.getValue());
+            }
+            awaitReplies(); // those tombstones may have removed snapshots
+            for (Map.Entry<RestoredStream, Trims> entry : trims.entrySet()) {
+                trimWithinLimit(store, entry.getKey(), entry.getValue().partial);
+            }
+            awaitReplies();
         }
-        return given;
+        return stored;
     }
 
-    private static @Nullable EraseOrder orderOf(
-            Stream stream, Trim trim, EventReader reader, long end) throws IOException {
-        if (trim.isAll()) {
-            return ExpiryOrders.trimAll(
-                    reader,
-                    stream.partitionId(),
-                    stream.id(),
-                    stream.key(),
-                    end,
-                    /* id= */ null,
-                    /* user= */ null);
+    /** Reports a deletion as skipped if its partition cannot store a tombstone. */
+    private boolean isOffline(EventStore store, int partitionId, String deletion) {
+        boolean isOffline = store.failureOf(partitionId) != null;
+        if (isOffline) {
+            listener.skipped("%s: partition %d is offline".formatted(deletion, partitionId));
         }
-        long before = trim.beforeVersion();
-        if (stream.id().toString().endsWith(Expiry.SNAPSHOTS_SUFFIX)) {
-            // The newest snapshot here may be all that is left of the stream's beginning.
-            before = Math.min(before, reader.streamVersion(stream.id(), stream.key(), end));
+        return isOffline;
+    }
+
+    private void erase(EventStore store, Tombstone tombstone) throws IOException {
+        Erasure erasure = tombstone.erasure;
+        int id = erasure.partitionId();
+        if (isOffline(store, id, erasure.streamId() + ": erasure from corrupt parts")) {
+            return;
         }
-        return before <= 0
-                ? null
-                : ExpiryOrders.trim(
-                        reader,
-                        stream.partitionId(),
-                        stream.id(),
-                        stream.key(),
-                        end,
-                        before,
+        EraseOrder again =
+                EraseOrder.of(
+                        store.reader(),
+                        id,
+                        erasure.streamId(),
+                        tombstone.key,
+                        store.reader().watermark(id),
+                        erasure.firstVersion(),
+                        erasure.lastVersion(),
                         /* id= */ null,
                         /* user= */ null);
-    }
-
-    private void give(EventStore store, int partitionId, NewEvent order) throws IOException {
-        underWay.add(store.appendAsync(Erasure.keyOf(partitionId), List.of(order)));
-        given++;
-        if (underWay.size() == BATCH_ORDERS) {
-            awaitAnswers();
+        if (again != null) {
+            append(store, id, again.event());
         }
     }
 
-    private void awaitAnswers() throws IOException {
-        for (CompletableFuture<AppendResult> answer : underWay) {
-            if (answer.join() instanceof AppendResult.Refused(Failure failure)) {
-                throw new IOException(
-                        "an order to expire that came after the backup cannot be stored: "
-                                + failure);
+    private void expire(EventStore store, Tombstone tombstone, long restoredEnd)
+            throws IOException {
+        Erasure erasure = tombstone.erasure;
+        int id = erasure.partitionId();
+        long end = Math.min(erasure.lastSequence() + 1, restoredEnd);
+        if (erasure.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
+                && !isOffline(store, id, prefix + "*: expiry by age")
+                && erasure.firstSequence() < end) {
+            long latestMillis = tombstone.details.latestMillis();
+            append(
+                    store,
+                    id,
+                    ExpiryOrders.prefix(
+                            id, prefix, except, erasure.firstSequence(), end, latestMillis));
+            if (reportedPrefixes.add(prefix)) {
+                listener.applied(prefix + "*: expiry by age");
             }
         }
-        underWay.clear();
+    }
+
+    private void trimUnconditionally(EventStore store, RestoredStream stream, Trims later)
+            throws IOException {
+        int id = stream.partitionId();
+        EventReader reader = store.reader();
+        if (later.isAll) {
+            EraseOrder all =
+                    ExpiryOrders.trimAll(
+                            reader,
+                            id,
+                            stream.id(),
+                            stream.key(),
+                            reader.watermark(id),
+                            /* id= */ null,
+                            /* user= */ null);
+            if (all != null) {
+                append(store, id, all.event());
+                listener.applied(stream.id() + ": deletion of the whole stream");
+            }
+        } else {
+            EraseOrder byAge = trim(reader, stream, later.byAge);
+            if (byAge != null) {
+                append(store, id, byAge.byAge().event());
+                listener.applied(
+                        "%s: expiry by age before version %d"
+                                .formatted(stream.id(), byAge.lastVersion() + 1));
+            }
+        }
+    }
+
+    private void trimWithinLimit(
+            EventStore store, RestoredStream stream, NavigableSet<Long> partial)
+            throws IOException {
+        EventReader reader = store.reader();
+        long first =
+                reader.firstVersion(
+                        stream.id(), stream.key(), reader.watermark(stream.partitionId()));
+        if (first < 0 || partial.higher(first) == null) {
+            return; // no trim has anything left to remove
+        }
+        TrimLimit limit = TrimLimit.of(stream, kindsOf(stream), reader);
+        Long before = partial.floor(limit.beforeVersion());
+        EraseOrder trim = before == null ? null : trim(reader, stream, before);
+        if (trim != null) {
+            append(store, stream.partitionId(), trim.event());
+            listener.applied("%s: trim before version %d".formatted(stream.id(), before));
+        }
+        if (partial.last() > limit.beforeVersion()) {
+            listener.skipped(
+                    "%s: trim before version %d: %s"
+                            .formatted(stream.id(), partial.last(), limit.reason()));
+        }
+    }
+
+    private static @Nullable EraseOrder trim(EventReader reader, RestoredStream stream, long before)
+            throws IOException {
+        return ExpiryOrders.trim(
+                reader,
+                stream.partitionId(),
+                stream.id(),
+                stream.key(),
+                reader.watermark(stream.partitionId()),
+                before,
+                /* id= */ null,
+                /* user= */ null);
+    }
+
+    private void append(EventStore store, int partitionId, NewEvent tombstone) throws IOException {
+        inFlight.add(store.appendAsync(Erasure.keyOf(partitionId), List.of(tombstone)));
+        stored++;
+        if (inFlight.size() == BATCH_SIZE) {
+            awaitReplies();
+        }
+    }
+
+    private void awaitReplies() throws IOException {
+        for (CompletableFuture<AppendResult> reply : inFlight) {
+            if (reply.join() instanceof AppendResult.Refused(Failure failure)) {
+                throw new IOException("cannot store a tombstone from a later backup: " + failure);
+            }
+        }
+        inFlight.clear();
     }
 }

@@ -45,7 +45,7 @@ public final class Restore {
     /** Settings of the new store. */
     private MetaFile store;
 
-    private LaterExpiries expiries = new LaterExpiries();
+    private LaterExpiries expiries = new LaterExpiries(BackupListener.NONE);
 
     private Restore(
             BackupTarget source,
@@ -163,7 +163,7 @@ public final class Restore {
     private void finishWithExpiries() throws IOException {
         UnfinishedStore unfinished = new UnfinishedStore(device);
         store.write(unfinished);
-        int given = expiries.giveIn(unfinished, store);
+        int given = expiries.applyTo(unfinished, store);
         unfinished.finish();
         if (given > 0) {
             listener.expired(given);

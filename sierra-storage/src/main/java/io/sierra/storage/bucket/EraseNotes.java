@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,6 +80,11 @@ public final class EraseNotes {
             device.delete(pathIn(bucketId));
             device.syncDirectory(SegmentId.bucketDirectory(bucketId));
         }
+    }
+
+    /** Returns, by partition, the number of the first tombstone that compaction has not applied. */
+    public static IntToLongFunction firstPendingIn(Device device, int bucketId) {
+        return read(device, bucketId)::next;
     }
 
     /** Number of the first order of a partition that is not carried out. */

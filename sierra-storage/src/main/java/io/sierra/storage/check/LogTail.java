@@ -64,6 +64,19 @@ public final class LogTail {
                 || followIn(segment.next(), SegmentHeader.LENGTH_BYTES);
     }
 
+    /**
+     * Follows the log into its newest segment, and reads that segment to its end. Afterwards the
+     * tail includes everything that was written before it first opened any of these files.
+     */
+    public void catchUp() throws IOException {
+        boolean isBehind = true;
+        while (isBehind) {
+            SegmentId before = segment;
+            boolean hasSuccessor = files.device().exists(before.next().dataFile());
+            isBehind = follow() && (hasSuccessor || !isIn(before));
+        }
+    }
+
     private boolean followIn(SegmentId id, long from) throws IOException {
         // Opened each time: one that could not be begun is deleted and made again.
         try (DeviceFile file = files.device().openForReading(id.dataFile())) {

@@ -103,6 +103,26 @@ public final class StreamCounts implements AutoCloseable {
         }
     }
 
+    /**
+     * Returns the first segment that may have a version of a stream, the open one at the latest.
+     */
+    public int earliestSegmentOf(long keyHigh, long keyLow, long version) throws IOException {
+        int first = withoutIndex.stream().reduce(sealedSegments, Math::min);
+        long[] location = {FrameLocation.NONE};
+        try {
+            for (SealedTable table : tables) {
+                table.series(IndexKind.STREAM)
+                        .locate(keyHigh, keyLow, version, version + 1, location);
+                if (location[0] != FrameLocation.NONE) {
+                    first = Math.min(first, FrameLocation.segmentNumber(location[0]));
+                }
+            }
+            return first;
+        } catch (CorruptIndexException _) {
+            return 0;
+        }
+    }
+
     /** File offset of the frame with an event of a stream, if an index of the segment tells it. */
     public Optional<Long> frameOffset(long keyHigh, long keyLow, int segment, long version)
             throws IOException {

@@ -157,7 +157,13 @@ final class BackupCommand extends StoreCommand {
         try (BackupTarget backups = BackupTarget.openOrCreate(targetDirectory, storeId)) {
             BackupProgress progress =
                     new BackupProgress(err, progress(Progress.Unit.BYTES), bytesPerSecond);
-            Backup.Result result = maker.make(backups, progress);
+            Backup.Result result;
+            try {
+                result = maker.make(backups, progress);
+            } catch (IOException | RuntimeException e) {
+                removeUnreferencedFiles(backups);
+                throw e;
+            }
             double seconds = progress.end();
             BackupManifest made = result.manifest();
             out.printf(
@@ -180,11 +186,20 @@ final class BackupCommand extends StoreCommand {
                 return 0;
             }
             out.flush();
+            removeUnreferencedFiles(backups);
             err.println(
                     "sierradb: the store is damaged; what is not damaged is in the backup, and"
                             + " older backups are as they were");
             err.flush();
             return 1;
+        }
+    }
+
+    private static void removeUnreferencedFiles(BackupTarget backups) {
+        try {
+            var _ = backups.prune(OptionalInt.empty());
+        } catch (IOException _) {
+            // The command reports the original failure, and the next backup removes the files.
         }
     }
 

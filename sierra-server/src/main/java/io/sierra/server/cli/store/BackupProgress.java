@@ -4,6 +4,8 @@ import io.sierra.server.cli.tool.Progress;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest;
 import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Shows the progress of a backup or a restore, and limits its speed. */
 final class BackupProgress implements BackupListener {
@@ -14,7 +16,32 @@ final class BackupProgress implements BackupListener {
     private long readBytes;
     private long damages;
     private int erasures;
-    private int expiries;
+    private final Lines applied = new Lines();
+    private final Lines skipped = new Lines();
+
+    /** The first lines of a list that may be very long. */
+    private static final class Lines {
+        private static final int MAX_LINES = 100;
+
+        private final List<String> first = new ArrayList<>();
+        private long count;
+
+        void add(String line) {
+            if (++count <= MAX_LINES) {
+                first.add(line);
+            }
+        }
+
+        void print(String heading, PrintWriter out) {
+            if (count > 0) {
+                out.printf("%s (%,d):%n", heading, count);
+                first.forEach(line -> out.println("  " + line));
+            }
+            if (count > MAX_LINES) {
+                out.printf("  and %,d more%n", count - MAX_LINES);
+            }
+        }
+    }
 
     /**
      * Prints damage to {@code err}.
@@ -57,8 +84,13 @@ final class BackupProgress implements BackupListener {
     }
 
     @Override
-    public void expired(int orders) {
-        expiries = orders;
+    public void applied(String deletion) {
+        applied.add(deletion);
+    }
+
+    @Override
+    public void skipped(String deletion) {
+        skipped.add(deletion);
     }
 
     @Override
@@ -76,9 +108,10 @@ final class BackupProgress implements BackupListener {
         return erasures;
     }
 
-    /** Number of orders to expire that were given again after the restore. */
-    int expiries() {
-        return expiries;
+    /** Prints the deletions from later backups that a restore applied and skipped. */
+    void printDeletions(PrintWriter out) {
+        applied.print("applied deletions from later backups", out);
+        skipped.print("skipped deletions from later backups", out);
     }
 
     /** Prints a note if a backup is not of one instant, which is normal on a busy server. */

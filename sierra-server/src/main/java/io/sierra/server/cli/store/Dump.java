@@ -24,14 +24,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Walks over segment files and prints the requested parts, and all damaged places. */
+/**
+ * Walks over segment files and prints the requested parts, and all damaged places. Events are
+ * printed as compaction will leave them.
+ */
 final class Dump {
     private final FramePrinter printer;
     private final Range range;
     private final boolean withEvents;
     private final ReadProgress progress;
+    private final Tombstones tombstones;
     private boolean damaged;
 
     /** Whether frames are requested, and not the events of a partition or a stream. */
@@ -55,6 +60,7 @@ final class Dump {
         this.range = range;
         this.withEvents = withEvents;
         this.progress = progress;
+        this.tombstones = new Tombstones(progress);
     }
 
     /** Whether the walk has met something that does not verify. */
@@ -67,8 +73,13 @@ final class Dump {
         void take(String file, FrameReader frame) throws IOException;
     }
 
-    /** Prints frames of one file, whose header names its segment; no store is needed. */
-    void file(Path path) throws IOException {
+    /**
+     * Prints frames of one file, whose header names its segment; no store is needed.
+     *
+     * @param store that the file belongs to; null if the user named none
+     * @param onIsolated runs if events are printed without knowing the tombstones of other files
+     */
+    void file(Path path, @Nullable Path store, Runnable onIsolated) throws IOException {
         ofFrames = true;
         Path absolute = path.toAbsolutePath();
         Path parent = absolute.getParent();
@@ -78,6 +89,9 @@ final class Dump {
         String name = String.valueOf(absolute.getFileName());
         try (Device device = FileDevice.open(parent)) {
             SegmentId segment = segmentOf(device, name);
+            if (withEvents && !tombstones.loadAround(absolute.normalize(), segment, store)) {
+                onIsolated.run();
+            }
             DeviceFile file = device.openForReading(name);
             progress.plan(file.size());
             walk(
@@ -114,6 +128,9 @@ final class Dump {
                     "bucket %d has no segment %d, only 0 to %d"
                             .formatted(bucketId, segmentNumber, segments.size() - 1));
         }
+        if (withEvents) {
+            tombstones.loadPending(store, bucketId);
+        }
         walk(
                 store,
                 segmentNumber == null ? segments : List.of(segments.get(segmentNumber)),
@@ -122,8 +139,10 @@ final class Dump {
 
     /** Prints events of a partition by sequence. */
     void partition(StoreFiles store, int partitionId) throws IOException {
+        int bucketId = store.partitioning().bucketOf(partitionId);
+        tombstones.loadPending(store, bucketId);
         List<SegmentFile> segments = new ArrayList<>();
-        for (SegmentFile segment : store.segments(store.partitioning().bucketOf(partitionId))) {
+        for (SegmentFile segment : store.segments(bucketId)) {
             if (mayHaveSequences(store, segment, partitionId)) {
                 segments.add(segment);
             }
@@ -133,7 +152,8 @@ final class Dump {
                 segments,
                 (file, frame) -> {
                     if (frame.partitionId() == partitionId) {
-                        printEvents(file, frame, () -> range.contains(frame.partitionSequence()));
+                        printEvents(
+                                file, frame, event -> range.contains(event.partitionSequence()));
                     }
                 });
     }
@@ -142,6 +162,7 @@ final class Dump {
     void stream(StoreFiles store, StreamId streamId, PartitionKey key) throws IOException {
         int partitionId = store.partitioning().partitionOf(key);
         int bucketId = store.partitioning().bucketOf(partitionId);
+        tombstones.loadPending(store, bucketId);
         StreamKey stream = StreamKey.of(streamId, partitionId);
         List<SegmentFile> segments = new ArrayList<>();
         for (SegmentFile segment : store.segments(bucketId)) {
@@ -162,9 +183,9 @@ final class Dump {
                         printEvents(
                                 file,
                                 frame,
-                                () ->
-                                        frame.hasStreamId(streamId.utf8())
-                                                && range.contains(frame.streamVersion()));
+                                event ->
+                                        event.hasStreamId(streamId.utf8())
+                                                && range.contains(event.streamVersion()));
                     }
                 });
     }
@@ -237,20 +258,17 @@ final class Dump {
         }
         printer.frame(file, frame);
         if (withEvents && frame.kind().isLogEntry()) {
-            printEvents(file, frame, () -> true);
+            printEvents(file, frame, _ -> true);
         }
     }
 
-    /** Whether the event at which a frame stands is requested. */
-    private interface Wanted {
-        boolean isWanted();
-    }
-
-    private void printEvents(String file, FrameReader frame, Wanted wanted) throws IOException {
-        if (frame.kind().isLogEntry()) {
+    private void printEvents(String file, FrameReader stored, Predicate<FrameReader> wanted)
+            throws IOException {
+        if (stored.kind().isLogEntry()) {
+            FrameReader frame = tombstones.applyTo(stored);
             frame.rewindEvents();
             while (frame.nextEvent()) {
-                if (wanted.isWanted() && !frame.isExpired()) {
+                if (wanted.test(frame) && !frame.isExpired()) {
                     printer.event(file, frame);
                 }
             }

@@ -24,6 +24,7 @@ import picocli.CommandLine.Parameters;
             "Prints the frames of a segment file or a bucket, or the events of a partition or a"
                     + " stream, as they are on the disk, whether a server has the store open or"
                     + " not.",
+            "Expired events and the contents of erased ones are omitted, even before compaction.",
             "Every checksum is verified; what is damaged is printed as such."
         },
         footer = {
@@ -95,7 +96,10 @@ final class DumpCommand extends StoreCommand {
         ReadProgress progress = new ReadProgress(progressBesideOutput(Progress.Unit.BYTES));
         Dump dump = new Dump(printerTo(out), new Dump.Range(from, to), events, progress);
         if (file != null) {
-            dump.file(inWorkingDirectory(file));
+            dump.file(
+                    inWorkingDirectory(file),
+                    namesDataDirectory() ? dataDirectory() : null,
+                    this::noteIsolatedFile);
         } else {
             try (StoreFiles store = openStore()) {
                 dumpStore(dump, store);
@@ -104,6 +108,14 @@ final class DumpCommand extends StoreCommand {
         progress.end();
         out.flush();
         return dump.foundDamage() ? 1 : 0;
+    }
+
+    private void noteIsolatedFile() {
+        PrintWriter err = err();
+        err.println(
+                "note: the file is in no store or backup target, so only its own tombstones"
+                        + " apply; name its store with --dir");
+        err.flush();
     }
 
     private FramePrinter printerTo(PrintWriter out) throws IOException, SettingsException {

@@ -46,8 +46,8 @@ final class RestoreCommand extends StoreCommand {
             names = "--as-it-was",
             description =
                     "Bring back events that were erased or have expired after the backup, too."
-                            + " Without it, what a later backup in TARGET knows to be gone is left"
-                            + " out.")
+                            + " Without it, erasures and deletions in later backups in TARGET are"
+                            + " applied, except for trims that rely on newer events or snapshots.")
     private boolean isAsItWas;
 
     RestoreCommand(Host host) {
@@ -76,15 +76,9 @@ final class RestoreCommand extends StoreCommand {
                         err.printf("partition %d is out of service: %s%n", partition, damage));
                 err.flush();
                 if (progress.erasures() > 0) {
-                    out.printf(
-                            "carried out %d orders to erase events that came after this backup%n",
-                            progress.erasures());
+                    out.printf("applied erasures from later backups: %,d%n", progress.erasures());
                 }
-                if (progress.expiries() > 0) {
-                    out.printf(
-                            "gave %d orders again by which events have expired after this backup%n",
-                            progress.expiries());
-                }
+                progress.printDeletions(out);
                 out.printf(
                         "restored backup %s to %s: %,d events, %,d bytes in %.1f s%n",
                         manifest.id(),

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +45,27 @@ final class BackupCommandsTest {
         CommandRun restored = run("restore", "target", "--dir", "drill");
         assertThat(restored.exitCode()).isEqualTo(1);
         assertThat(restored.err()).contains("damaged: " + filled.segment(0, last));
+    }
+
+    @Test
+    void failedBackup_removesItsFiles() throws IOException {
+        assertThat(run("backup", "target", "--dir", "data").exitCode()).isZero();
+        Path manifests = home.resolve("target/manifests");
+        try (Stream<Path> files = Files.list(manifests)) {
+            Files.delete(files.findFirst().orElseThrow());
+        }
+        Path blocked; // the backup fails here, after it has copied the earlier segments
+        try (Stream<Path> files = Files.list(home.resolve("target/segments/00001"))) {
+            blocked = files.sorted().toList().getLast();
+        }
+        Files.delete(blocked);
+        Files.createDirectories(blocked.resolveSibling(blocked.getFileName() + ".tmp/in-the-way"));
+
+        CommandRun failed = run("backup", "target", "--dir", "data");
+
+        assertThat(failed.exitCode()).isEqualTo(1);
+        assertThat(failed.err()).doesNotContain("Exception");
+        assertThat(home.resolve("target/segments/00000")).isEmptyDirectory();
     }
 
     @Test

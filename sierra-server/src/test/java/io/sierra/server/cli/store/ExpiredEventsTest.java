@@ -8,7 +8,11 @@ import io.sierra.server.cli.CommandRun;
 import io.sierra.storage.EventStore;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,16 +58,97 @@ final class ExpiredEventsTest {
                 .contains("\"stream_version\":5");
     }
 
+    private List<String> dumpedEvents() {
+        List<String> lines = new ArrayList<>();
+        for (String what :
+                List.of(
+                        "--bucket=0",
+                        "--bucket=1",
+                        "--stream=stream-1",
+                        "--stream=stream-3",
+                        "--partition=0",
+                        "--partition=1",
+                        "--partition=2",
+                        "--partition=3")) {
+            lines.addAll(eventsIn(run("dump", "--dir", "data", what, "--events", "--json")));
+            if (!what.startsWith("--bucket")) {
+                lines.addAll(run("dump", "--dir", "data", what, "--for-import").lines().toList());
+            }
+        }
+        return lines;
+    }
+
+    private static List<String> eventsIn(String json) {
+        return json.lines().filter(line -> line.contains("\"event_id\"")).toList();
+    }
+
+    /** Stores tombstones of all kinds, and seals the segments that have them. */
+    private void deleteWithoutCompaction() throws IOException {
+        small.expire();
+        try (EventStore store = small.open()) {
+            store.erase(StreamId.of("stream-3"), 0, 4);
+            for (int i = 0; i < 2 * SmallStore.EVENTS; i++) {
+                SmallStore.append(store, i);
+            }
+        }
+    }
+
     @Test
-    void restore_tellsTheOrdersThatItGivesAgain() throws IOException {
+    void dump_printsTheSameEventsBeforeAndAfterCompaction() throws IOException {
+        deleteWithoutCompaction();
+        List<String> before = dumpedEvents();
+
+        small.carryOutOrders();
+
+        assertThat(before).isNotEmpty().isEqualTo(dumpedEvents());
+    }
+
+    @Test
+    void dumpOfAFile_appliesTheTombstonesOfItsStoreOrBackupTarget() throws IOException {
+        deleteWithoutCompaction();
+        run("backup", "target", "--dir", "data");
+        Path inTarget;
+        try (Stream<Path> files = Files.list(home.resolve("target/segments/00000"))) {
+            inTarget = files.sorted().findFirst().orElseThrow();
+        }
+        Path elsewhere = Files.copy(small.firstSegment(), home.resolve("copy.evts"));
+        List<String> inStore = eventsInFile(small.firstSegment());
+        assertThat(eventsInFile(elsewhere)).isNotEqualTo(inStore);
+        assertThat(CommandRun.of(home, "dump", "copy.evts", "--events").err()).contains("--dir");
+
+        small.carryOutOrders();
+
+        assertThat(eventsInFile(small.firstSegment())).isEqualTo(inStore);
+        assertThat(eventsInFile(inTarget)).isEqualTo(inStore);
+        assertThat(eventsInFile(elsewhere, "--dir=data")).isEqualTo(inStore);
+    }
+
+    private List<String> eventsInFile(Path file, String... options) {
+        Stream<String> arguments = Stream.of("dump", file.toString(), "--events", "--json");
+        String json = run(Stream.concat(arguments, Stream.of(options)).toArray(String[]::new));
+        return eventsIn(json.replace(file.toString(), "FILE"));
+    }
+
+    @Test
+    void restore_printsWhatItAppliedAndSkipped() throws IOException {
         String first = run("backup", "target", "--dir", "data").split("[ :]", -1)[1];
         expire();
+        try (EventStore store = small.open()) {
+            SmallStore.append(store, 3);
+            store.trim(StreamId.of("stream-3"), 9);
+        }
         run("backup", "target", "--dir", "data");
 
         assertThat(run("restore", "target", "--backup", first, "--dir", "new"))
-                .containsPattern("gave \\d orders again");
+                .containsSubsequence(
+                        "applied deletions",
+                        "stream-*: expiry by age",
+                        "stream-2: deletion of the whole stream",
+                        "stream-1: trim before version 5",
+                        "skipped deletions from later backups (1):",
+                        "stream-3: trim before version 9: the backup ends at version 8");
         assertThat(run("restore", "target", "--backup", first, "--dir", "old", "--as-it-was"))
-                .doesNotContain("orders");
+                .doesNotContain("deletions");
 
         assertThat(home.resolve("new")).isDirectoryNotContaining("glob:**unfinished*");
         run("verify", "--dir", "new");

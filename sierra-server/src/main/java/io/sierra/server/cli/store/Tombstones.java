@@ -1,0 +1,216 @@
+package io.sierra.server.cli.store;
+
+import io.sierra.storage.Features;
+import io.sierra.storage.bucket.EraseNotes;
+import io.sierra.storage.check.FrameScan;
+import io.sierra.storage.check.FrameScan.Step;
+import io.sierra.storage.check.SegmentFile;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.index.StreamCounts;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.FrameEraser;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.IntToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tombstones of a bucket, read from its files. They hide events whose contents stay on disk
+ * until compaction. A tombstone is in the segment of its events or in a later one.
+ */
+final class Tombstones {
+    private final Erasures hidden = new Erasures();
+    private final Set<Erasure> seen = new HashSet<>();
+    private final FrameEraser eraser = new FrameEraser();
+    private final ReadProgress progress;
+
+    /** Tombstones of the log that is being read, by partition and log index. */
+    private final Map<Integer, NavigableMap<Long, Erasure>> inLog = new HashMap<>();
+
+    Tombstones(ReadProgress progress) {
+        this.progress = progress;
+    }
+
+    /** Returns a frame as compaction will leave it: the same one, or a copy without contents. */
+    FrameReader applyTo(FrameReader frame) {
+        if (!hidden.concernAny(frame)) {
+            return frame;
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        FrameStamp stamp =
+                new FrameStamp(
+                        frame.segment(), frame.fileOffset(), frame.durableEnd(), frame.watermark());
+        var _ =
+                eraser.putWithout(
+                        frame, hidden::erase, hidden::expire, /* lengthBytes= */ 0, bytes, stamp);
+        MemorySegment copy = MemorySegment.ofArray(bytes.array());
+        FrameReader reader = new FrameReader(frame.segment(), frame.file(), copy);
+        reader.standAt(frame.segment(), copy, frame.fileOffset());
+        return reader;
+    }
+
+    /** Loads the tombstones of a bucket that compaction has not applied yet. */
+    void loadPending(StoreFiles store, int bucketId) throws IOException {
+        if (Stream.of(Features.ERASURES, Features.EXPIRED, Features.REPLICAS)
+                .noneMatch(store.meta().features()::contains)) {
+            return;
+        }
+        IntToLongFunction firstPending = EraseNotes.firstPendingIn(store.device(), bucketId);
+        List<SegmentFile> segments =
+                store.segments(bucketId).stream()
+                        .filter(segment -> segment.kind() != SegmentFile.Kind.NOT_BEGUN)
+                        .toList();
+        int first = firstSegment(store, bucketId, Math.max(0, segments.size() - 1), firstPending);
+        for (SegmentFile segment : segments.subList(first, segments.size())) {
+            if (segment.hasFrames()) {
+                progress.plan(segment.lengthBytes());
+                read(store.scan(segment, /* uncached= */ false, progress), firstPending);
+            }
+        }
+        endLog();
+    }
+
+    /** Returns the first segment that may have a pending tombstone. */
+    private static int firstSegment(
+            StoreFiles store, int bucketId, int sealedSegments, IntToLongFunction firstPending)
+            throws IOException {
+        if (!store.damageNotes(bucketId).isEmpty()) {
+            return 0; // the index of a partition may end at its corruption
+        }
+        int first = sealedSegments;
+        try (StreamCounts index =
+                new StreamCounts(
+                        store.device(), SegmentId.bucketDirectory(bucketId), sealedSegments)) {
+            for (int partitionId : store.partitionIds(bucketId)) {
+                StreamKey key = StreamKey.of(Erasure.STREAM, partitionId);
+                long version = firstPending.applyAsLong(partitionId);
+                first = Math.min(first, index.earliestSegmentOf(key.high(), key.low(), version));
+            }
+        }
+        return first;
+    }
+
+    /**
+     * Loads the tombstones for one segment file: its own, and those of the store or backup target
+     * that contains it.
+     *
+     * @param store that the file belongs to; null to search the file's parent directories
+     * @return false if no store or backup target was found
+     */
+    boolean loadAround(Path file, SegmentId segment, @Nullable Path store) throws IOException {
+        read(file, segment);
+        endLog();
+        if (store != null) {
+            loadFromStore(store, segment);
+        }
+        for (Path root = file.getParent(); root != null; root = root.getParent()) {
+            if (Files.isDirectory(root.resolve(SegmentId.segmentsDirectory(segment.bucketId())))) {
+                loadFromStore(root, segment);
+                return true;
+            }
+            if (Files.exists(root.resolve("store-id"))) {
+                loadFromTarget(root, segment);
+                return true;
+            }
+        }
+        return store != null;
+    }
+
+    /** Loads applied tombstones too, because a file may be a copy from before its compaction. */
+    private void loadFromStore(Path root, SegmentId first) throws IOException {
+        for (Path directory : list(root.resolve(SegmentId.segmentsDirectory(first.bucketId())))) {
+            int number = SegmentId.numberOf(String.valueOf(directory.getFileName()));
+            Path file = directory.resolve("data.evts");
+            if (number >= first.segmentNumber()
+                    && (Files.exists(file) || Files.isSymbolicLink(file))) {
+                read(file, numbered(first, number));
+            }
+        }
+        endLog();
+    }
+
+    private void loadFromTarget(Path root, SegmentId first) throws IOException {
+        for (Path file : list(root.resolve("segments/%05d".formatted(first.bucketId())))) {
+            String name = String.valueOf(file.getFileName());
+            int number = SegmentId.numberOf(name.split("-", -1)[0]);
+            if (number >= first.segmentNumber() && name.endsWith(".evts")) {
+                read(file, numbered(first, number));
+                endLog(); // the files are of several backups
+            }
+        }
+    }
+
+    private static SegmentId numbered(SegmentId sibling, int number) {
+        return new SegmentId(sibling.bucketId(), number, sibling.storeSalt());
+    }
+
+    private static List<Path> list(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().toList();
+        }
+    }
+
+    private void read(Path path, SegmentId segment) throws IOException {
+        try (Device device = FileDevice.open(path.resolveSibling(""))) {
+            DeviceFile file = device.openForReading(String.valueOf(path.getFileName()));
+            progress.plan(file.size());
+            read(
+                    FrameScan.of(file, segment, path.toString(), SegmentFile.UNKNOWN_END, progress),
+                    _ -> 0);
+        }
+    }
+
+    private void read(FrameScan scan, IntToLongFunction firstNumber) throws IOException {
+        try (scan) {
+            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
+                if (step != Step.DAMAGE && scan.frame().kind().isLogEntry()) {
+                    FrameReader entry = scan.frame();
+                    NavigableMap<Long, Erasure> log =
+                            inLog.computeIfAbsent(entry.partitionId(), _ -> new TreeMap<>());
+                    // On a replica, an entry replaces uncommitted ones from its index on.
+                    log.tailMap(entry.logIndex()).clear();
+                    Erasure tombstone = Erasure.in(entry);
+                    if (tombstone != null
+                            && tombstone.number() >= firstNumber.applyAsLong(entry.partitionId())) {
+                        log.put(entry.logIndex(), tombstone);
+                    }
+                }
+            }
+        }
+    }
+
+    private void endLog() {
+        for (NavigableMap<Long, Erasure> log : inLog.values()) {
+            for (Erasure tombstone : log.values()) {
+                // Backups of diverged stores have different tombstones with the same number.
+                if (seen.add(tombstone.inSegment(0))) {
+                    hidden.add(tombstone.withNumber(seen.size()));
+                }
+            }
+        }
+        inLog.clear();
+    }
+}

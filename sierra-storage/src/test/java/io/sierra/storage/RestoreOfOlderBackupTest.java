@@ -1,0 +1,274 @@
+package io.sierra.storage;
+
+import static io.sierra.storage.StoreWithOrders.KEY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.backup.Backup;
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.Restore;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.ExpiryOrders;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Which deletions from later backups a restore applies. The stream has versions 0 to 5 at first.
+ */
+final class RestoreOfOlderBackupTest {
+    private static final String STREAM = "account-1";
+    private static final String SNAPSHOTS = STREAM + "~";
+
+    private final MemoryDevice disk = new MemoryDevice();
+    private final MemoryDevice target = new MemoryDevice();
+    private final MemoryDevice restored = new MemoryDevice();
+    private final List<String> applied = new ArrayList<>();
+    private final List<String> skipped = new ArrayList<>();
+    private StoreWithOrders store;
+
+    @BeforeEach
+    void fill() throws IOException {
+        store = new StoreWithOrders(disk);
+        append(6);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        store.close();
+    }
+
+    private void append(int events) throws IOException {
+        for (int i = 0; i < events; i++) {
+            store.append(STREAM);
+        }
+    }
+
+    private void snapshot(int kind, long coveredVersion) {
+        byte[] metadata = NewEvents.utf8(RestoreModel.snapshotMetadata(kind, coveredVersion));
+        byte[] empty = {};
+        store.store.append(
+                KEY,
+                List.of(
+                        new NewEvent(
+                                StreamId.of(SNAPSHOTS),
+                                empty,
+                                null,
+                                ExpectedVersion.any(),
+                                NewEvent.NOW,
+                                empty,
+                                metadata)));
+    }
+
+    private BackupManifest backUp() throws IOException {
+        StoreFiles files = StoreFiles.of(disk, MetaFile.read(disk));
+        try (BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
+            return Backup.make(files, open, BackupListener.NONE, () -> Instant.EPOCH).manifest();
+        }
+    }
+
+    /** Makes another backup, and restores the older one. */
+    private void restore(BackupManifest older) throws IOException {
+        backUp();
+        BackupListener listener =
+                new BackupListener() {
+                    @Override
+                    public void applied(String deletion) {
+                        applied.add(deletion);
+                    }
+
+                    @Override
+                    public void skipped(String deletion) {
+                        skipped.add(deletion);
+                    }
+                };
+        try (BackupTarget open = BackupTarget.open(target)) {
+            Restore.restore(open, older, restored, listener);
+        }
+    }
+
+    private List<Long> restoredVersions(String stream) throws IOException {
+        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+            return opened.versions(stream);
+        }
+    }
+
+    @Test
+    void appliesTheLargestTrimWhoseFirstKeptEventIsInTheBackup() throws IOException {
+        BackupManifest monday = backUp();
+        store.trim(STREAM, 2);
+        store.trim(STREAM, 5);
+        append(1);
+        store.trim(STREAM, 6);
+
+        restore(monday);
+
+        assertThat(restoredVersions(STREAM)).containsExactly(5L);
+        assertThat(applied).containsExactly("account-1: trim before version 5");
+        assertThat(skipped)
+                .singleElement()
+                .asString()
+                .startsWith("account-1: trim before version 6: the backup ends at version 5");
+    }
+
+    @Test
+    void skipsATrimThatKeptNothing() throws IOException {
+        BackupManifest monday = backUp();
+        store.trim(STREAM, 6);
+
+        restore(monday);
+
+        assertThat(restoredVersions(STREAM)).hasSize(6);
+    }
+
+    @Test
+    void appliesATrimOnlyIfEveryKindOfSnapshotCoversIt() throws IOException {
+        snapshot(1, 2);
+        snapshot(2, 4);
+        BackupManifest monday = backUp();
+        store.trim(STREAM, 3);
+        snapshot(1, 5);
+        store.trim(STREAM, 4);
+
+        restore(monday);
+
+        assertThat(restoredVersions(STREAM)).containsExactly(3L, 4L, 5L);
+        assertThat(skipped).singleElement().asString().contains("version 4", "lacks a snapshot");
+    }
+
+    @Test
+    void skipsATrimIfOnlyALaterBackupHasSnapshots() throws IOException {
+        BackupManifest monday = backUp();
+        snapshot(1, 3);
+        store.trim(STREAM, 4);
+
+        restore(monday);
+
+        assertThat(restoredVersions(STREAM)).hasSize(6);
+    }
+
+    @Test
+    void erasedSnapshotCoversNothing() throws IOException {
+        snapshot(1, 3);
+        BackupManifest monday = backUp();
+        store.trim(STREAM, 4);
+        store.erase(SNAPSHOTS, 0);
+
+        restore(monday);
+
+        assertThat(restoredVersions(STREAM)).hasSize(6);
+    }
+
+    @Test
+    void deletedSnapshotCoversNothing() throws IOException {
+        snapshot(1, 3);
+        BackupManifest monday = backUp();
+        store.trim(STREAM, 4);
+        store.trimAll(SNAPSHOTS);
+
+        restore(monday);
+
+        assertThat(restoredVersions(STREAM)).hasSize(6);
+        assertThat(applied).containsExactly("account-1~: deletion of the whole stream");
+    }
+
+    @Test
+    void keepsTheNewestSnapshotOfEveryKind() throws IOException {
+        snapshot(1, 1);
+        snapshot(1, 2);
+        snapshot(2, 3);
+        BackupManifest monday = backUp();
+        store.trim(SNAPSHOTS, 1);
+        snapshot(1, 5);
+        store.trim(SNAPSHOTS, 2);
+
+        restore(monday);
+
+        assertThat(restoredVersions(SNAPSHOTS)).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void alwaysAppliesExpiryByAge_andKeepsItsMark() throws IOException {
+        snapshot(1, 1);
+        BackupManifest monday = backUp();
+        append(2);
+        var trim =
+                ExpiryOrders.trim(
+                        store.store.reader(),
+                        0,
+                        StreamId.of(STREAM),
+                        KEY,
+                        store.end(),
+                        7,
+                        null,
+                        null);
+        store.store.append(Erasure.keyOf(0), List.of(Objects.requireNonNull(trim).byAge().event()));
+
+        restore(monday);
+
+        assertThat(restoredVersions(STREAM)).isEmpty();
+        assertThat(skipped).isEmpty();
+        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+            List<TrimDetails> details = new ArrayList<>();
+            opened.store.scanPartition(
+                    0,
+                    monday.events(),
+                    Long.MAX_VALUE,
+                    Long.MAX_VALUE,
+                    event -> {
+                        byte[] payload = new byte[event.payloadLengthBytes()];
+                        event.copyPayload(payload, 0);
+                        return details.add(TrimDetails.parse(payload));
+                    });
+            assertThat(details).singleElement().matches(TrimDetails::isByAge);
+        }
+    }
+
+    /** Frame 0 is the checkpoint, without which a file cannot be rewritten. */
+    private BackupManifest backUpWithCorruptFrame(int number) throws IOException {
+        store.append("secret");
+        store.fill(4); // seals the segment
+        SegmentFrames frames = new SegmentFrames(disk);
+        long offset = frames.of(frames.segments(0).getFirst()).get(number).end() - 10;
+        disk.flipBits(StoreOnDisk.dataFile(0), offset, 1);
+        BackupManifest manifest = backUp();
+        disk.flipBits(StoreOnDisk.dataFile(0), offset, 1);
+        assertThat(manifest.damages()).isNotEmpty();
+        store.erase("secret", 0);
+        return manifest;
+    }
+
+    @Test
+    void erasesFromTheIntactFramesOfACorruptCopy() throws IOException {
+        restore(backUpWithCorruptFrame(2));
+
+        assertThat(Markers.in(restored, "of secret")).isEmpty();
+        assertThat(skipped)
+                .containsExactly("secret: erasure from corrupt parts: partition 0 is offline");
+    }
+
+    @Test
+    void reportsACopyThatCannotBeRewritten_andHidesItsErasedEvents() throws IOException {
+        restore(backUpWithCorruptFrame(0));
+
+        assertThat(skipped).singleElement().asString().contains("0000000000/data.evts");
+        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+            assertThat(opened.events())
+                    .filteredOn(event -> event.streamId().equals("secret"))
+                    .singleElement()
+                    .matches(StoredEvent::isErased);
+        }
+    }
+}
