@@ -8,6 +8,8 @@ import static io.sierra.storage.StoreWithOrders.TRIMMED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.StoreWithOrders.State;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupListener;
@@ -309,6 +311,41 @@ final class ExpiryCopiesTest {
             // No name claims a newer generation than its file has.
             assertThat(backUp().segments())
                     .allMatch(copy -> Markers.count(target, copy.file(), "of cart-0") == 0);
+        }
+    }
+
+    /** The copy of the first segment has the expired event, and a later one its successor. */
+    @Test
+    void backupOfFiles_isValid_ifAnEventIdIsReusedMeanwhile() throws IOException {
+        List<NewEvent> repeated = List.of(NewEvents.event(RULED, NewEvents.id(1), "repeated"));
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.store.append(StoreWithOrders.KEY, repeated);
+            store.fill(8);
+            List<AppendResult> replies = new ArrayList<>();
+            BackupListener meanwhile =
+                    new BackupListener() {
+                        @Override
+                        public void read(long lengthBytes) {
+                            try {
+                                if (replies.isEmpty()) {
+                                    store.trimAll(RULED);
+                                    store.carryOut();
+                                    replies.add(store.store.append(StoreWithOrders.KEY, repeated));
+                                }
+                            } catch (IOException e) {
+                                throw new UncheckedIOException(e);
+                            }
+                        }
+                    };
+
+            MemoryDevice restored = restore(backUp(disk, meanwhile), /* isAsItWas= */ false);
+
+            assertThat(stateOf(restored)).isEqualTo(store.state());
+            try (StoreWithOrders again = new StoreWithOrders(restored)) {
+                assertThat(again.store.append(StoreWithOrders.KEY, repeated))
+                        .isEqualTo(store.store.append(StoreWithOrders.KEY, repeated));
+                assertThat(again.versions(RULED)).containsExactly(9L);
+            }
         }
     }
 

@@ -16,11 +16,15 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.repair.RepairPlan;
+import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.storage.repair.RepairRun;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -233,6 +237,29 @@ final class RestoreOfOlderBackupTest {
                         return details.add(TrimDetails.parse(payload));
                     });
             assertThat(details).singleElement().matches(TrimDetails::isByAge);
+        }
+    }
+
+    @Test
+    void repairFromTheOlderBackup_bringsNoErasedContentsBack() throws IOException {
+        store.fill(4); // seals the segment
+        BackupManifest monday = backUp();
+        store.erase(STREAM, 0);
+        restore(monday);
+        SegmentFrames frames = new SegmentFrames(restored);
+        long offset = frames.of(frames.segments(0).getFirst()).get(1).start() + 30;
+        restored.flipBits(StoreOnDisk.dataFile(0), offset, 1);
+
+        try (StoreFiles files = StoreFiles.open(restored);
+                BackupTarget open = BackupTarget.open(target)) {
+            RepairPlan plan =
+                    RepairPlanner.plan(files, Optional.of(open), Optional.empty(), _ -> {});
+            RepairRun.carryOut(files, plan, Instant.EPOCH, _ -> {});
+        }
+
+        assertThat(applied).containsExactly("account-1: erasure of versions 0 to 0");
+        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+            assertThat(opened.events().getFirst().isErased()).isTrue();
         }
     }
 

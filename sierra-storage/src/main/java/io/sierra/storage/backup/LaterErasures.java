@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -44,7 +43,7 @@ final class LaterErasures {
     private final LaterExpiries expiries;
 
     /** Orders among them, without their segments. */
-    private final Set<Tombstone> taken = new LinkedHashSet<>();
+    private final Set<Tombstone> taken = new HashSet<>();
 
     /** Sequence of the last event in the restored backup, by partition id. */
     private final Map<Integer, Long> lastSequences = new HashMap<>();
@@ -106,13 +105,17 @@ final class LaterErasures {
             return;
         }
         theirs.snapshots.forEach(expiries::add);
-        for (Tombstone tombstone : theirs.orders.values()) {
+        for (Map.Entry<Place, Tombstone> entry : theirs.orders.entrySet()) {
+            Tombstone tombstone = entry.getValue();
             if (!taken.add(tombstone)) {
                 continue;
             }
-            if (tombstone.erasure().expiry() != null) {
+            // Also for an erasure: a repair from this backup would bring the contents back.
+            if (entry.getKey().sequence
+                    > lastSequences.getOrDefault(entry.getKey().partitionId, -1L)) {
                 expiries.add(tombstone);
-            } else {
+            }
+            if (tombstone.erasure().expiry() == null) {
                 // Two histories that go on from this one give their orders the same numbers.
                 erasures.add(tombstone.erasure().withNumber(taken.size()));
             }
@@ -263,12 +266,12 @@ final class LaterErasures {
                 copy.bucketId(), copy.segmentNumber(), SegmentId.saltOf(manifest.storeId()));
     }
 
-    /** Those of the orders by which events expire. */
+    /** The tombstones to store in the restored store. */
     LaterExpiries expiries() {
         return expiries;
     }
 
-    /** Number of the others. */
+    /** Number of erasures. */
     int count() {
         return erasures.count();
     }
@@ -278,9 +281,6 @@ final class LaterErasures {
         if (erasures.isEmpty()) {
             return false;
         }
-        if (!copy.damages().isEmpty()) {
-            storeErasuresOf(copy.bucketId());
-        }
         try {
             return rewrite(copy, device, nowNanos);
         } catch (CorruptSegmentException e) {
@@ -289,18 +289,6 @@ final class LaterErasures {
             }
             listener.skipped("erasing from a corrupt file: " + e.getMessage());
             return false;
-        }
-    }
-
-    /** Corrupt parts cannot be rewritten, so the restored store needs the tombstones themselves. */
-    private void storeErasuresOf(int bucketId) {
-        for (Tombstone tombstone : taken) {
-            Erasure erasure = tombstone.erasure();
-            if (erasure.expiry() == null
-                    && manifest.store().partitioning().bucketOf(erasure.partitionId())
-                            == bucketId) {
-                expiries.add(tombstone);
-            }
         }
     }
 

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -72,7 +71,7 @@ final class LaterExpiries {
     private final Map<RestoredStream, Trims> trims = new LinkedHashMap<>();
     private final Map<RestoredStream, Set<String>> snapshotKinds = new HashMap<>();
     private final List<Tombstone> prefixes = new ArrayList<>();
-    private final Set<Tombstone> erasures = new LinkedHashSet<>();
+    private final List<Tombstone> erasures = new ArrayList<>();
     private final List<CompletableFuture<AppendResult>> inFlight = new ArrayList<>();
 
     /** A prefix has tombstones in many partitions, and is reported once. */
@@ -184,6 +183,10 @@ final class LaterExpiries {
                         /* user= */ null);
         if (again != null) {
             append(store, id, again.event());
+            listener.applied(
+                    "%s: erasure of versions %d to %d"
+                            .formatted(
+                                    erasure.streamId(), again.firstVersion(), again.lastVersion()));
         }
     }
 

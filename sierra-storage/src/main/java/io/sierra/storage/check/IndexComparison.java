@@ -1,7 +1,6 @@
 package io.sierra.storage.check;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.Features;
 import io.sierra.storage.check.Finding.Kind;
 import io.sierra.storage.check.Finding.LostVersions;
 import io.sierra.storage.index.Bookmarks;
@@ -367,10 +366,9 @@ final class IndexComparison implements AutoCloseable {
         List<EventAt> later = location == laterLocation ? events : eventsAt(laterLocation);
         for (EventAt event : events) {
             for (EventAt other : later) {
-                // A replica may still have an event whose id the leader has forgotten.
-                boolean mayBeForgotten =
-                        files.meta().features().contains(Features.REPLICAS)
-                                && gone.mayHaveExpired(event.partitionId(), event.sequence());
+                // Compaction frees an id, but a replica, or a segment that came from a backup, may
+                // still have the expired event.
+                boolean mayBeForgotten = gone.mayHaveExpired(event.partitionId(), event.sequence());
                 if (event.isOtherOfSameId(other) && !mayBeForgotten) {
                     reportTwice(event, other);
                     return;

@@ -15,7 +15,6 @@ final class BackupProgress implements BackupListener {
     private long plannedBytes;
     private long readBytes;
     private long damages;
-    private int erasures;
     private final Lines applied = new Lines();
     private final Lines skipped = new Lines();
 
@@ -79,11 +78,6 @@ final class BackupProgress implements BackupListener {
     }
 
     @Override
-    public void erased(int carriedOut) {
-        erasures = carriedOut;
-    }
-
-    @Override
     public void applied(String deletion) {
         applied.add(deletion);
     }
@@ -101,11 +95,6 @@ final class BackupProgress implements BackupListener {
                         + " are not carried out%n",
                 backupId);
         err.flush();
-    }
-
-    /** Number of erasures that were carried out after the restore. */
-    int erasures() {
-        return erasures;
     }
 
     /** Prints the deletions from later backups that a restore applied and skipped. */

@@ -75,9 +75,6 @@ final class RestoreCommand extends StoreCommand {
                 damages.forEach((partition, damage) ->
                         err.printf("partition %d is out of service: %s%n", partition, damage));
                 err.flush();
-                if (progress.erasures() > 0) {
-                    out.printf("applied erasures from later backups: %,d%n", progress.erasures());
-                }
                 progress.printDeletions(out);
                 out.printf(
                         "restored backup %s to %s: %,d events, %,d bytes in %.1f s%n",
