@@ -52,7 +52,7 @@ final class ArchitectureTest {
                     "sierra-client",
                     35,
                     "sierra-storage",
-                    164,
+                    166,
                     "sierra-cluster",
                     101,
                     "sierra-server",

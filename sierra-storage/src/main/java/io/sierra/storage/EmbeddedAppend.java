@@ -1,6 +1,7 @@
 package io.sierra.storage;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.agent.AppendRequest;
@@ -19,8 +20,16 @@ import org.jspecify.annotations.Nullable;
  * its way has no lambda and no other code that the JVM links at the first use, which needs memory.
  */
 abstract sealed class EmbeddedAppend extends AppendRequest {
-    private EmbeddedAppend(PartitionKey partitionKey, List<NewEvent> events) {
-        super(partitionKey, events, /* checks= */ List.of(), Answers.INSTANCE);
+    final Thread caller = Thread.currentThread();
+
+    private EmbeddedAppend(
+            PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
+        super(partitionKey, events, checks, Answers.INSTANCE);
+    }
+
+    @Override
+    public Object origin() {
+        return caller;
     }
 
     /** Passes the result on to the caller. */
@@ -40,11 +49,11 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
 
     /** An append for which the thread that has made it waits. */
     static final class Awaited extends EmbeddedAppend {
-        private final Thread caller = Thread.currentThread();
+
         @Published private volatile @Nullable AppendResult result;
 
-        Awaited(PartitionKey partitionKey, List<NewEvent> events) {
-            super(partitionKey, events);
+        Awaited(PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
+            super(partitionKey, events, checks);
         }
 
         @Override
@@ -79,7 +88,7 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
         private @Nullable AppendResult result;
 
         Async(PartitionKey partitionKey, List<NewEvent> events) {
-            super(partitionKey, events);
+            super(partitionKey, events, /* checks= */ List.of());
         }
 
         @Override

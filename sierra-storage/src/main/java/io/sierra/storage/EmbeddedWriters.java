@@ -1,6 +1,7 @@
 package io.sierra.storage;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
@@ -62,8 +63,9 @@ final class EmbeddedWriters {
         this.clock = clock;
     }
 
-    AppendResult append(PartitionKey partitionKey, List<NewEvent> events) {
-        EmbeddedAppend.Awaited append = new EmbeddedAppend.Awaited(partitionKey, events);
+    AppendResult append(
+            PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
+        EmbeddedAppend.Awaited append = new EmbeddedAppend.Awaited(partitionKey, events, checks);
         Failure refusal = offer(append);
         return refusal == null ? loneCaller.join(append) : new AppendResult.Refused(refusal);
     }

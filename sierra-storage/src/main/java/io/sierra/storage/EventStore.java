@@ -26,12 +26,12 @@ import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StoreReader;
 import io.sierra.storage.read.Watermark;
+import io.sierra.storage.read.internal.StreamTrim;
 import io.sierra.storage.segment.Salts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -527,7 +527,7 @@ public final class EventStore implements AutoCloseable {
         List<NewEvent> own = List.copyOf(events);
         Failure refusal = refusal(partitionKey, own);
         return refusal == null
-                ? writers.append(partitionKey, own)
+                ? writers.append(partitionKey, own, /* checks= */ List.of())
                 : new AppendResult.Refused(refusal);
     }
 
@@ -592,18 +592,19 @@ public final class EventStore implements AutoCloseable {
         PartitionKey key = partitionKeyOf(streamId);
         int partitionId = partitioning.partitionOf(key);
         requireService(partitionId);
-        EraseOrder order =
-                EraseOrder.of(
-                        reader,
-                        partitionId,
-                        streamId,
-                        key,
-                        reader.watermark(partitionId),
-                        firstVersion,
-                        lastVersion,
-                        /* id= */ null,
-                        /* user= */ null);
-        return give(order, "erased");
+        return appendTombstone(
+                () ->
+                        EraseOrder.of(
+                                reader,
+                                partitionId,
+                                streamId,
+                                key,
+                                reader.watermark(partitionId),
+                                firstVersion,
+                                lastVersion,
+                                /* id= */ null,
+                                /* user= */ null),
+                "erased");
     }
 
     /**
@@ -613,55 +614,69 @@ public final class EventStore implements AutoCloseable {
      *
      * @param beforeVersion first one that stays
      * @return number of events that went
-     * @throws IOException if the order could not be stored
+     * @throws IOException if the tombstone could not be stored
+     * @throws IllegalArgumentException if the stream is reserved for the server
      */
     public long trim(StreamId streamId, long beforeVersion) throws IOException {
-        PartitionKey key = partitionKeyOf(streamId);
-        int partitionId = partitioning.partitionOf(key);
-        requireService(partitionId);
-        return give(
-                ExpiryOrders.trim(
-                        reader,
-                        partitionId,
-                        streamId,
-                        key,
-                        reader.watermark(partitionId),
-                        beforeVersion,
-                        /* id= */ null,
-                        /* user= */ null),
+        StreamTrim trim = trimOf(streamId);
+        int partitionId = partitioning.partitionOf(trim.key());
+        return appendTombstone(
+                () ->
+                        trim.before(
+                                beforeVersion,
+                                reader,
+                                partitionId,
+                                reader.watermark(partitionId),
+                                /* user= */ null),
                 "trimmed");
     }
 
     /**
-     * Does the same with all events and snapshots: the stream's next event begins a new life. That
-     * may be one that another thread appends meanwhile.
+     * Deletes a stream and its snapshots, like {@code ETRIM ALL}, including the events that other
+     * threads append before the tombstone. The next event starts a new stream generation.
+     *
+     * @return number of removed events
+     * @throws IllegalArgumentException if the stream is reserved for the server or holds a consumer
+     *     checkpoint
      */
     public long trimAll(StreamId streamId) throws IOException {
-        PartitionKey key = partitionKeyOf(streamId);
-        int partitionId = partitioning.partitionOf(key);
-        requireService(partitionId);
-        return give(
-                ExpiryOrders.trimAll(
-                        reader,
-                        partitionId,
-                        streamId,
-                        key,
-                        reader.watermark(partitionId),
-                        /* id= */ null,
-                        /* user= */ null),
+        StreamTrim trim = trimOf(streamId);
+        int partitionId = partitioning.partitionOf(trim.key());
+        return appendTombstone(
+                () ->
+                        trim.all(
+                                reader,
+                                partitionId,
+                                reader.watermark(partitionId),
+                                /* user= */ null),
                 "trimmed");
     }
 
-    /** Stores an order, and returns the number of its events. */
-    private long give(@Nullable EraseOrder order, String effect) throws IOException {
-        if (order == null) {
-            return 0;
+    private StreamTrim trimOf(StreamId streamId) throws IOException {
+        PartitionKey key = partitionKeyOf(streamId);
+        if (StreamTrim.isReserved(streamId, key)) {
+            throw new IllegalArgumentException(
+                    "stream " + streamId + " is reserved for the server");
         }
-        if (append(order.partitionKey(), List.of(order.event()))
-                instanceof AppendResult.Refused(Failure failure)) {
+        requireService(partitioning.partitionOf(key));
+        return new StreamTrim(streamId, key, /* id= */ null);
+    }
+
+    /** Stores a tombstone, and returns the number of events that it covers. */
+    private long appendTombstone(StreamTrim.TombstoneFactory factory, String effect)
+            throws IOException {
+        StreamTrim.Outcome outcome =
+                StreamTrim.append(
+                        factory,
+                        (tombstone, checks) ->
+                                writers.append(
+                                        tombstone.partitionKey(),
+                                        List.of(tombstone.event()),
+                                        checks));
+        if (outcome != null && outcome.result() instanceof AppendResult.Refused(Failure failure)) {
             throw new IOException("nothing is %s: %s".formatted(effect, failure));
         }
-        return order.events();
+        return outcome == null ? 0 : outcome.tombstone().events();
     }
 
     /**

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ArchiveStatus;
@@ -314,21 +313,11 @@ final class ArchiveTest {
 
         disk.mount(MOUNT, new MemoryDevice());
         NewEvent first = NewEvents.event(PERSON, ExpectedVersion.empty());
-        assertThat(appendPatiently(first)).isInstanceOf(AppendResult.Refused.class);
+        assertThat(store.append(first)).isInstanceOf(AppendResult.Refused.class);
         disk.mount(MOUNT, archive);
 
-        assertThat(appendPatiently(first)).isInstanceOf(AppendResult.Appended.class);
+        assertThat(store.append(first)).isInstanceOf(AppendResult.Appended.class);
         assertThat(store.streamVersion(StreamId.of(PERSON))).isEqualTo(3);
-    }
-
-    /** Sends an event again for as long as a frame is on its way from the archive. */
-    private AppendResult appendPatiently(NewEvent event) {
-        AppendResult answer = store.append(event);
-        while (answer instanceof AppendResult.Refused(Failure.MailboxFull _)) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-            answer = store.append(event);
-        }
-        return answer;
     }
 
     @Test
@@ -536,7 +525,7 @@ final class ArchiveTest {
         assertThat(store.append(NewEvents.event(PERSON, new ExpectedVersion.Exactly(2))))
                 .isInstanceOf(AppendResult.Appended.class);
         assertThat(waiting).isEmpty();
-        AppendResult answer = appendPatiently(repeated);
+        AppendResult answer = store.append(repeated);
 
         assertThat(answer)
                 .isInstanceOfSatisfying(

@@ -122,6 +122,12 @@ public final class SimulatedDisk {
         setUsableBytes(bytes);
     }
 
+    /** Leaves this much room until the disk is healed. */
+    void limitRoom(long bytes) {
+        trace.note("room: %d", bytes);
+        setUsableBytes(bytes);
+    }
+
     /** Takes all room until the trouble is over, or a new life begins. */
     public void fill() {
         trouble = Trouble.FULL;

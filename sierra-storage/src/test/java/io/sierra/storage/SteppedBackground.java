@@ -93,7 +93,9 @@ final class SteppedBackground implements Background {
     /** Carries out what the agent was given, at a time at which nothing else is due. */
     @Override
     public void goOn(BucketAgent agent) {
-        agent.doWork(startNanos);
+        do {
+            agent.doWork(startNanos);
+        } while (agent.waitsForArchive());
     }
 
     @Override

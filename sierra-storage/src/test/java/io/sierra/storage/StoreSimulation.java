@@ -14,6 +14,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.RandomAppends.Append;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.io.MemoryFile;
@@ -40,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * failing operation, a full disk, a read-only one), and bits rot only where {@link DiskRot} says.
  *
  * <p>In the stories {@linkplain #withExpiry with expiry}, events expire by orders of all kinds, and
- * between the lives there are backups, and repairs from them.
+ * between the lives there are backups, and repairs from them. Some end with a full disk that
+ * deletion has to free.
  */
 final class StoreSimulation {
     private static final int MAX_STEPS = 25;
@@ -50,6 +52,11 @@ final class StoreSimulation {
 
     /** Background work beyond this limit means an endless loop. */
     private static final int SETTLE_LIMIT = 2_000;
+
+    /** Free space below which appends are refused. */
+    private static final long RESERVE_BYTES = 33L << 20;
+
+    private static final int MAX_FILLING_APPENDS = 300;
 
     /** Failed loads after which the disk is healed. */
     private static final int MAX_LOADING_FAILURES = 3;
@@ -138,6 +145,9 @@ final class StoreSimulation {
         live(Trouble.NONE);
         if (hasExpiry) {
             disk.begin(Trouble.NONE); // the last life may have ended with the power
+        }
+        if (hasExpiry && !isRotten && random.nextInt(3) == 0) {
+            fillAndDelete();
         }
         requireErased();
         if (hasExpiry && !isRotten && random.nextInt(4) == 0) {
@@ -432,6 +442,60 @@ final class StoreSimulation {
                         new Append(
                                 Erasure.keyOf(partitionId),
                                 List.of(Objects.requireNonNull(order).event())));
+    }
+
+    /**
+     * Fills the disk, and requires that tombstones are still stored and compacted, and appends
+     * resume.
+     */
+    private void fillAndDelete() throws IOException {
+        isCalm = true;
+        EventStore store = Objects.requireNonNull(open());
+        settle();
+        disk.limitRoom(RESERVE_BYTES + random.nextLong(1 << 19));
+        int buckets = options.partitioning().bucketCount();
+        for (int refusals = 0, i = 0; refusals < 3 * buckets && i < MAX_FILLING_APPENDS; i++) {
+            refusals +=
+                    append(store, nextAppend(random.nextInt(buckets)))
+                                    instanceof AppendResult.Refused(Failure.DiskFull _)
+                            ? 1
+                            : 0;
+            settle();
+        }
+        if (random.nextBoolean()) {
+            disk.limitRoom(
+                    random.nextLong(4 << 20, RESERVE_BYTES)); // another program uses the disk
+        }
+        for (int i = random.nextInt(1, 20); i > 0; i--) {
+            int partitionId = partitionOf(random.nextInt(buckets));
+            NewEvent tombstone =
+                    model.eventsIn(partitionId).isEmpty()
+                            ? null
+                            : expiries.next(store.reader(), partitionId);
+            settle();
+            if (tombstone != null) {
+                assertThat(
+                                append(
+                                        store,
+                                        new Append(Erasure.keyOf(partitionId), List.of(tombstone))))
+                        .as("tombstone on a full disk")
+                        .isInstanceOf(AppendResult.Appended.class);
+            }
+            if (random.nextInt(3) == 0) {
+                letTimePass(store.bucket(random.nextInt(buckets)));
+            }
+        }
+        for (int round = 0; round < 6; round++) {
+            nowMillis += 5;
+            store.buckets().forEach(bucket -> look(bucket.store()));
+            settle();
+        }
+        assertThat(store.eraseStatus(null))
+                .as("compaction on a full disk")
+                .isEqualTo(EraseStatus.NOTHING);
+        check(store);
+        recuperate(store);
+        stop(store);
     }
 
     /** Searches the disk for events that were erased, when there was time to do that. */

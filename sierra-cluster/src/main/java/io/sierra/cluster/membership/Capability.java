@@ -14,7 +14,8 @@ public enum Capability {
     LIVES(Protocol.WITH_LIVES, "ESLIFE"),
     ENTRY_TIMES(Protocol.WITH_ENTRY_TIMES, "XADD"),
     SET_ASIDE(Protocol.WITH_SET_ASIDE, "EGROUP MAXDELIVERIES"),
-    STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "groups of workers on a stream");
+    STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "groups of workers on a stream"),
+    TRIM_TIMES(Protocol.WITH_TRIM_TIMES, "exact placement of the ids of trimmed entries");
 
     private final int protocol;
     private final String title;

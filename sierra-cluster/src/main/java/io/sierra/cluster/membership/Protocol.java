@@ -21,6 +21,7 @@ import java.util.Set;
  *       6 the leader gives entries their times; streams have groups of workers
  *         groups of partitions set events aside
  *         nodes tell where the life of a stream begins
+ *       7 nodes report the latest trimmed time of a stream
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
@@ -74,8 +75,11 @@ public record Protocol(int newest, int oldest) {
     /** First version in which streams have groups of workers. */
     public static final int WITH_STREAM_GROUPS = 6;
 
+    /** First version in which nodes report the latest trimmed time of a stream. */
+    static final int WITH_TRIM_TIMES = 7;
+
     /** Protocol of this program. */
-    public static final Protocol OWN = new Protocol(6, 1);
+    public static final Protocol OWN = new Protocol(7, 1);
 
     /** Protocol of nodes that do not tell any: they are older than the second version. */
     static final Protocol FIRST = new Protocol(1, 1);

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
@@ -231,13 +232,40 @@ final class ClusterReader implements EventReader {
 
     @Override
     public long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
+        return lifeStart(streamId, partitionKey, watermark(partitioning.partitionOf(partitionKey)));
+    }
+
+    @Override
+    public TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
-        if (isNear(partitionId)) {
-            return store.lifeStart(streamId, partitionKey);
+        if (isHere(partitionId, watermark)) {
+            return store.trimHistory(streamId, partitionKey, watermark);
+        }
+        try {
+            Question.Part part = new Question.Part(partitionId, watermark);
+            Answer.Found answer =
+                    others().ask(new Question.TrimHistory(part, streamId, partitionKey), patience);
+            return new TrimDetails(
+                    answer.value(),
+                    new MessageReader(answer.events()).int64(),
+                    /* isByAge= */ false);
+        } catch (OlderReleaseException _) {
+            return TrimDetails.NONE;
+        }
+    }
+
+    @Override
+    public long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        int partitionId = partitioning.partitionOf(partitionKey);
+        if (isHere(partitionId, watermark)) {
+            return store.lifeStart(streamId, partitionKey, watermark);
         }
         try {
             Question question =
-                    new Question.LifeStart(wholeOf(partitionId), streamId, partitionKey);
+                    new Question.LifeStart(
+                            new Question.Part(partitionId, watermark), streamId, partitionKey);
             return others().ask(question, patience).value();
         } catch (OlderReleaseException _) {
             return 0; // nothing is trimmed while such a node takes part

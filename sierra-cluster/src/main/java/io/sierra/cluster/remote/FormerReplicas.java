@@ -1,5 +1,6 @@
 package io.sierra.cluster.remote;
 
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
 import io.sierra.storage.bucket.Bucket;
@@ -17,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies of partitions that other nodes keep now. They stay on the disk, and their logs hear of
- * nothing any more, so their erasures are read from the others.
+ * nothing any more, so their erasures are read from the others. The same is done for a replica that
+ * cannot catch up because its disk is full.
  */
 public final class FormerReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FormerReplicas.class);
@@ -29,11 +31,15 @@ public final class FormerReplicas {
     /** Number of the first order that this process has not followed, by partition id. */
     private final AtomicLongArray followed;
 
+    /** The same for tombstones that were applied ahead of the log. */
+    private final AtomicLongArray appliedAhead;
+
     /** Copies in this store, of partitions that others are asked about. */
     public FormerReplicas(EventStore store, RemotePartitions remote) {
         this.store = store;
         this.known = remote.known();
         this.reader = remote.reader().withoutRetries();
+        this.appliedAhead = new AtomicLongArray(store.partitioning().partitionCount());
         this.followed = new AtomicLongArray(store.partitioning().partitionCount());
     }
 
@@ -50,14 +56,51 @@ public final class FormerReplicas {
     /** Has erasures carried out that are new. Waits for other nodes. */
     public void followErasures() {
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
-            if (has(id) && known.isKnown(id) && !known.isHere(id)) {
-                try {
+            try {
+                if (has(id) && known.isKnown(id) && !known.isHere(id)) {
                     followErasures(id, reader.watermark(id));
-                } catch (IOException e) {
-                    LOG.debug("the erasures of partition {} are not known: {}", id, e.toString());
+                } else if (has(id)
+                        && !reader.isNear(id)
+                        && bucketOf(id).store().readOnlyReason() != null) {
+                    applyAhead(id);
                 }
+            } catch (IOException e) {
+                LOG.debug("the erasures of partition {} are not known: {}", id, e.toString());
             }
         }
+    }
+
+    /**
+     * Applies the committed tombstones that follow the end of the local log, which may free the
+     * disk.
+     */
+    private void applyAhead(int partitionId) throws IOException {
+        BucketStore bucket = bucketOf(partitionId).store();
+        PartitionKey key = Erasure.keyOf(partitionId);
+        long inLog =
+                store.reader()
+                                .streamVersion(
+                                        Erasure.STREAM, key, store.reader().watermark(partitionId))
+                        + 1;
+        long first = Math.max(inLog, appliedAhead.get(partitionId));
+        var _ =
+                reader.scanStream(
+                        Erasure.STREAM,
+                        key,
+                        new ScanRange(first, Long.MAX_VALUE, /* isBackwards= */ false),
+                        Long.MAX_VALUE,
+                        reader.watermark(partitionId),
+                        tombstone -> {
+                            byte[] payload = new byte[tombstone.payloadLengthBytes()];
+                            tombstone.copyPayload(payload, 0);
+                            bucket.applyAhead(
+                                    partitionId,
+                                    tombstone.streamVersion(),
+                                    tombstone.timestampNanos(),
+                                    payload);
+                            appliedAhead.set(partitionId, tombstone.streamVersion() + 1);
+                            return !bucket.hasTooManyOrders();
+                        });
     }
 
     /**

@@ -31,6 +31,7 @@ sealed interface Question {
     int COUNT_PREFIX = 16;
     int LIFE_START = 24;
     int AGED_END = 20;
+    int TRIM_HISTORY = 26;
 
     /**
      * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text. They have their own
@@ -138,6 +139,22 @@ sealed interface Question {
         }
     }
 
+    /**
+     * See {@link io.sierra.storage.read.EventReader#trimHistory}. The answer is the tombstone's
+     * number, then the time.
+     */
+    record TrimHistory(Part part, StreamId streamId, PartitionKey key) implements Question {
+        @Override
+        public List<Part> parts() {
+            return List.of(part);
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.TRIM_TIMES;
+        }
+    }
+
     /** An event by its id; one in another partition counts, too. */
     record FindEvent(List<Part> parts, EventId id) implements Question {}
 
@@ -236,6 +253,10 @@ sealed interface Question {
                 write(out.code(LIFE_START), asked.part);
                 out.streamId(asked.streamId).partitionKey(asked.key);
             }
+            case TrimHistory asked -> {
+                write(out.code(TRIM_HISTORY), asked.part);
+                out.streamId(asked.streamId).partitionKey(asked.key);
+            }
             case Gone gone -> {
                 write(out.code(EXPIRED_RANGE), gone.part);
                 out.number(gone.first).number(gone.end);
@@ -308,6 +329,7 @@ sealed interface Question {
                     new PartitionEvents(part(in), range(in, code), in.number());
             case LAST_VERSION -> new LastVersion(part(in), in.streamId(), in.partitionKey());
             case LIFE_START -> new LifeStart(part(in), in.streamId(), in.partitionKey());
+            case TRIM_HISTORY -> new TrimHistory(part(in), in.streamId(), in.partitionKey());
             case EXPIRED_RANGE -> new Gone(part(in), in.number(), in.number());
             case FIND_EVENT -> {
                 EventId id = in.eventId();

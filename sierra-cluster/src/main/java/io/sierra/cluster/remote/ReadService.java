@@ -10,6 +10,7 @@ import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -280,7 +281,14 @@ final class ReadService implements AutoCloseable {
                             page(out));
             case Question.LastVersion asked ->
                     store.streamVersion(asked.streamId(), asked.key(), asked.part().end());
-            case Question.LifeStart asked -> store.lifeStart(asked.streamId(), asked.key());
+            case Question.LifeStart asked ->
+                    store.lifeStart(asked.streamId(), asked.key(), asked.part().end());
+            case Question.TrimHistory asked -> {
+                TrimDetails history =
+                        store.trimHistory(asked.streamId(), asked.key(), asked.part().end());
+                out.int64(history.previousNumber());
+                yield history.latestMillis();
+            }
             case Question.Gone(Question.Part part, long first, long end) -> {
                 ExpiredRangeCodec.write(store.expiredRange(part.partitionId(), first, end), out);
                 yield 0;

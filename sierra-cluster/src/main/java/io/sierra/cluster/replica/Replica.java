@@ -47,8 +47,14 @@ final class Replica implements ReplicaActions {
     /** Requests for the latest end of the partition. */
     private final Deque<Question> questions = new ArrayDeque<>();
 
-    /** Appends not judged yet: too much waits for a quorum, or another node is about to lead. */
+    /**
+     * Appends not judged yet: too much waits for a quorum, the first one waits for the archive, or
+     * another node is about to lead.
+     */
     private final Deque<AppendRequest> held = new ArrayDeque<>();
+
+    /** Whether the first of {@link #held} waits for a frame from the archive. */
+    private boolean waitsForArchive;
 
     /** Length of the entries that {@link #judged} has added. */
     private long pendingBytes;
@@ -208,7 +214,7 @@ final class Replica implements ReplicaActions {
 
     /** Time at which {@link #onTick} is due next, if no other input comes before. */
     long dueAt() {
-        return protocol.dueAt();
+        return waitsForArchive ? Long.MIN_VALUE : protocol.dueAt();
     }
 
     void onTick(long time) {
@@ -268,6 +274,7 @@ final class Replica implements ReplicaActions {
     void setFullNodes(long time, Map<Integer, Long> usableBytes) {
         fullNodes = usableBytes;
         protocol.setFullNodes(time, usableBytes.keySet());
+        log.setMajorityFull(protocol.isMajorityFull());
     }
 
     void setTarget(List<Member> members) {
@@ -291,6 +298,9 @@ final class Replica implements ReplicaActions {
             answers.give(request, refusedByNobody());
         } else if (!isServing || pendingBytes >= maxPendingBytes || !held.isEmpty()) {
             held.addLast(request);
+            if (waitsForArchive && isServing) {
+                store.readAheadFor(request, nowMillis);
+            }
         } else {
             judge(request, nowMillis);
         }
@@ -306,6 +316,11 @@ final class Replica implements ReplicaActions {
         AppendResult result =
                 store.stage(
                         request, new BucketStore.Leader(protocol.term(), nowMillis, refusesNew));
+        waitsForArchive = BucketStore.waitsForArchive(result);
+        if (waitsForArchive) {
+            held.addFirst(request);
+            return;
+        }
         boolean isAboutLatest = saysWhatIsLatest(result);
         if (result instanceof AppendResult.Refused && !isAboutLatest) {
             boolean isForLater = result instanceof AppendResult.Refused(Failure.NoLeader _);
@@ -388,6 +403,9 @@ final class Replica implements ReplicaActions {
         }
         while (!held.isEmpty() && pendingBytes < maxPendingBytes && protocol.isServing()) {
             judge(held.removeFirst(), nowMillis);
+            if (waitsForArchive) {
+                break; // retried at the next tick
+            }
         }
     }
 
@@ -460,6 +478,7 @@ final class Replica implements ReplicaActions {
         pendingBytes = 0;
         held.forEach(request -> answers.give(request, refusedByNobody()));
         held.clear();
+        waitsForArchive = false;
         questions.forEach(question -> question.receiver.accept(Replicas.NO_END));
         questions.clear();
         judgedTerm = 0;

@@ -66,6 +66,8 @@ final class StoredLog implements ReplicaLog {
     /** Whether readers see more than at the last {@link #takeConfirmed}. */
     private boolean hasConfirmed;
 
+    private boolean isMajorityFull;
+
     StoredLog(int partitionId, BucketStore store, long recentBytes) {
         this.partitionId = partitionId;
         this.store = store;
@@ -211,7 +213,7 @@ final class StoredLog implements ReplicaLog {
         for (Entry entry : entries) {
             ReplicatedEntry replicated = (ReplicatedEntry) entry;
             try {
-                if (!logs.append(replicated.encoded())) {
+                if (!logs.append(replicated.encoded(), isMajorityFull)) {
                     break;
                 }
             } catch (ReplicatedLogs.MisfitException e) {
@@ -222,6 +224,11 @@ final class StoredLog implements ReplicaLog {
             written++;
         }
         return written;
+    }
+
+    /** See {@link ReplicatedLogs#append(EncodedEntry, boolean)}. */
+    void setMajorityFull(boolean isFull) {
+        isMajorityFull = isFull;
     }
 
     @Override

@@ -105,9 +105,9 @@ final class MembershipTest {
     @Test
     void onHello_ofNodeThatSpeaksNothingThatThisOneKnows_isRefused() {
         Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(9, 7))))
+        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(9, 8))))
                 .isEqualTo(
-                        "version 9.9 speaks protocols 7 to 9 and this node protocols 1 to 6:"
+                        "version 9.9 speaks protocols 8 to 9 and this node protocols 1 to 7:"
                                 + " upgrade by a version between them");
         assertThat(membership.isMember(1)).isFalse();
 

@@ -57,6 +57,11 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     }
 
     @Override
+    public Object origin() {
+        return connection;
+    }
+
+    @Override
     public final boolean reportsIdConflictLast() {
         return reportsIdConflictLast;
     }

@@ -7,8 +7,8 @@ import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.CheckpointStreams;
+import io.sierra.storage.read.internal.StreamTrim;
 import java.io.IOException;
 import java.util.Set;
 
@@ -18,12 +18,10 @@ import java.util.Set;
  */
 public final class PositionStreams {
     /** What a refusal says if only the newest positions were to be erased. */
-    public static final String STAYS = " has its latest positions and stays";
+    public static final String STAYS = StreamTrim.CHECKPOINT_STAYS;
 
-    private static final String PROCESSOR_PREFIX = "$processor-";
     private static final Set<String> GROUP_EVENTS =
             Set.of(OwnEvents.GROUP_CHANGED, OwnEvents.GROUP_DELETED);
-    private static final String PROCESSOR_EVENT = "ProcessorChanged";
 
     private static final int KEPT_STATES = 4;
 
@@ -34,19 +32,17 @@ public final class PositionStreams {
 
     /** Whether this may be the stream of a group or processor, by its name. */
     public static boolean isOne(String stream) {
-        return isOfProcessor(stream) || stream.startsWith(GroupStream.PREFIX);
+        return CheckpointStreams.contains(stream);
     }
 
     /** Whether an event has positions. */
     public static boolean hasPositions(String stream, String eventName) {
-        return isOfProcessor(stream)
-                ? eventName.equals(PROCESSOR_EVENT)
-                : stream.startsWith(GroupStream.PREFIX) && GROUP_EVENTS.contains(eventName);
+        return CheckpointStreams.isCheckpoint(stream, eventName);
     }
 
     /** Whether this may be the stream of a processor, by its name. */
     public static boolean isOfProcessor(String stream) {
-        return stream.startsWith(PROCESSOR_PREFIX);
+        return CheckpointStreams.isOfProcessor(stream);
     }
 
     /**
@@ -56,45 +52,14 @@ public final class PositionStreams {
     public static long lastPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
-        String stream = streamId.toString();
-        long[] version = {Long.MAX_VALUE};
-        if (isOne(stream)) {
-            var _ =
-                    reader.scanStream(
-                            streamId,
-                            key,
-                            new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
-                            /* count= */ Long.MAX_VALUE,
-                            watermark,
-                            event -> !notePositions(stream, event, version));
-        }
-        return version[0];
-    }
-
-    private static boolean notePositions(String stream, EventView event, long[] version) {
-        boolean has =
-                !event.isErased() && hasPositions(stream, new String(event.storedName(), UTF_8));
-        if (has) {
-            version[0] = event.streamVersion();
-        }
-        return has;
+        return CheckpointStreams.lastCheckpoint(reader, streamId, key, watermark);
     }
 
     /** Version of a stream's newest event if that has positions, else {@link Long#MAX_VALUE}. */
     public static long newestPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
-        String stream = streamId.toString();
-        long[] version = {Long.MAX_VALUE};
-        var _ =
-                reader.scanStream(
-                        streamId,
-                        key,
-                        new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
-                        /* count= */ 1,
-                        watermark,
-                        event -> notePositions(stream, event, version));
-        return version[0];
+        return CheckpointStreams.checkpointAmongLast(1, reader, streamId, key, watermark);
     }
 
     /**

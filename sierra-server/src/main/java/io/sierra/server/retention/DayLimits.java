@@ -14,6 +14,7 @@ import io.sierra.server.groups.SetAsideStreams;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ListedStream;
@@ -25,8 +26,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -70,9 +73,11 @@ final class DayLimits {
     /**
      * Fact about a partition: before a sequence it has no event with a prefix, except in these
      * streams.
+     *
+     * @param latestMillis latest timestamp among the removed events
      */
-    private record Cleared(long end, List<String> except) {
-        static final Cleared NOTHING = new Cleared(0, List.of());
+    private record Cleared(long end, List<String> except, long latestMillis) {
+        static final Cleared NOTHING = new Cleared(0, List.of(), TrimDetails.UNKNOWN);
 
         /** First sequence that an order with other exceptions has to name. */
         long endFor(List<String> others) {
@@ -160,19 +165,34 @@ final class DayLimits {
         List<String> except = new ArrayList<>(rules.within(task.rule));
         Set<StreamId> spared = grouped.stream().map(KeyedStream::id).collect(Collectors.toSet());
         spared.stream().map(StreamId::toString).sorted().forEach(except::add);
-        Cleared before = cleared.get(task);
-        long first = (before == null ? lastOrder(task) : before).endFor(except);
-        long events = count(rules, task, spared, first, end);
+        Cleared before =
+                cleared.containsKey(task)
+                        ? Objects.requireNonNull(cleared.get(task))
+                        : lastOrder(task);
+        long first = before.endFor(except);
+        Expiring expiring = find(rules, task, spared, first, end);
+        if (expiring.postdated.size() > MAX_NAMED) {
+            return trimAll(rules, task, end);
+        }
+        if (!trimEach(rules, task, end, List.copyOf(expiring.postdated))) {
+            return false;
+        }
+        if (!expiring.postdated.isEmpty()) {
+            expiring = find(rules, task, spared, first, end);
+        }
+        long events = expiring.events;
+        long latestMillis = Math.max(before.latestMillis, expiring.latestMillis);
         if (events > 0) {
             NewEvent order =
-                    ExpiryOrders.prefix(task.partitionId, task.rule.name(), except, first, end);
+                    ExpiryOrders.prefix(
+                            task.partitionId, task.rule.name(), except, first, end, latestMillis);
             Command.Append append = new Command.Append(Erasure.keyOf(task.partitionId), order);
             if (!groupedStreams(task).equals(grouped)
                     || !give(rules, List.of(new Orders.Order(task.rule, events, append)))) {
                 return false;
             }
         }
-        cleared.put(task, new Cleared(Math.max(first, end), except));
+        cleared.put(task, new Cleared(Math.max(first, end), except, latestMillis));
         return trimEach(rules, task, end, grouped);
     }
 
@@ -292,17 +312,46 @@ final class DayLimits {
         if (order != null
                 && order.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
                 && prefix.equals(rule.name())) {
-            found.add(new Cleared(order.lastSequence() + 1, except));
+            found.add(
+                    new Cleared(
+                            order.lastSequence() + 1,
+                            except,
+                            TrimDetails.parse(payload).latestMillis()));
         }
         return found.isEmpty();
     }
 
-    /**
-     * Number of the events for which a rule counts in a range of sequences, outside some streams.
-     */
-    private long count(Rules rules, Task task, Set<StreamId> spared, long first, long end)
+    /** The events that a prefix tombstone would remove. */
+    private static final class Expiring {
+        private final long nowMillis;
+        private long events;
+        private long latestMillis = TrimDetails.UNKNOWN;
+
+        /**
+         * Streams with a timestamp in the future; not all if there are many. They get tombstones of
+         * their own, since the time in a prefix tombstone applies to all of its streams.
+         */
+        private final Set<KeyedStream> postdated = new LinkedHashSet<>();
+
+        Expiring(long nowMillis) {
+            this.nowMillis = nowMillis;
+        }
+
+        void add(EventView event) {
+            events++;
+            long millis = TimeUnit.NANOSECONDS.toMillis(event.timestampNanos());
+            if (millis <= nowMillis) {
+                latestMillis = Math.max(latestMillis, millis);
+            } else if (postdated.size() <= MAX_NAMED) {
+                postdated.add(KeyedStream.of(event));
+            }
+        }
+    }
+
+    /** Finds the events of a policy in a range of sequences, outside the spared streams. */
+    private Expiring find(Rules rules, Task task, Set<StreamId> spared, long first, long end)
             throws IOException, RetentionException {
-        long[] events = {0};
+        Expiring expiring = new Expiring(ages.look());
         long next = first;
         while (next != ScanRange.NO_MORE && next < end) {
             next =
@@ -313,13 +362,14 @@ final class DayLimits {
                                     STEP_EVENTS,
                                     node.reader().watermark(task.partitionId),
                                     event -> {
-                                        events[0] +=
-                                                isTaken(event, rules, task.rule, spared) ? 1 : 0;
+                                        if (isTaken(event, rules, task.rule, spared)) {
+                                            expiring.add(event);
+                                        }
                                         return true;
                                     });
             goOn();
         }
-        return events[0];
+        return expiring;
     }
 
     private boolean isTaken(EventView event, Rules rules, Rule rule, Set<StreamId> spared) {

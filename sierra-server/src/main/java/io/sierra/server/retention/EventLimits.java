@@ -1,7 +1,6 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
-import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ListedStream;
@@ -151,11 +150,7 @@ final class EventLimits {
         if (rule != null && rule.keep() == Rule.Keep.EVENTS) {
             long over = event.streamVersion() + 1 - rule.count();
             if (over > 0 && over % Rule.excessOf(rule.count()) == 0) {
-                PartitionKey key =
-                        new PartitionKey(
-                                event.partitionKeyMostSignificantBits(),
-                                event.partitionKeyLeastSignificantBits());
-                due.put(new KeyedStream(StreamId.ofUtf8(Arrays.copyOf(name, length)), key), rule);
+                due.put(KeyedStream.of(event), rule);
             }
         }
         return true;

@@ -2,10 +2,21 @@ package io.sierra.server.retention;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ListedStream;
 
 /** A stream under one partition key: the same name may be in several partitions. */
 record KeyedStream(StreamId id, PartitionKey key) {
+    static KeyedStream of(EventView event) {
+        byte[] name = new byte[event.streamIdLengthBytes()];
+        event.copyStreamId(name, 0);
+        return new KeyedStream(
+                StreamId.ofUtf8(name),
+                new PartitionKey(
+                        event.partitionKeyMostSignificantBits(),
+                        event.partitionKeyLeastSignificantBits()));
+    }
+
     static KeyedStream of(ListedStream listed) {
         return new KeyedStream(listed.streamId(), listed.partitionKey());
     }

@@ -108,7 +108,10 @@ final class Trims {
                         version,
                         /* id= */ null,
                         /* user= */ null);
-        return trim == null || trim.events() < fewest ? null : Orders.Order.of(rule, trim);
+        return trim == null || trim.events() < fewest
+                ? null
+                : Orders.Order.of(
+                        rule, rule != null && rule.keep() == Rule.Keep.DAYS ? trim.byAge() : trim);
     }
 
     /** First version of a stream whose event is not before a sequence; the next one if all are. */

@@ -15,6 +15,8 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.testing.Polling;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -42,6 +44,7 @@ final class SlowArchiveTest {
     private static final String NEW = "客户";
     private static final int EVENTS = 50;
     private static final int POLLED = 20;
+    private static final int ARCHIVED_VERSION = 20;
 
     /** Clients of each kind: more than there are shared threads. */
     private static final int CLIENTS = 6;
@@ -192,5 +195,40 @@ final class SlowArchiveTest {
             assertVersions(polled(polls.get(i)), POLLED);
             assertVersions(pushed(subscribers.get(i), EVENTS), EVENTS);
         }
+    }
+
+    /**
+     * Retries the append of an archived event, which the server has to read to recognize the retry.
+     */
+    private RespClient retryArchivedAppend() throws IOException {
+        gate.open();
+        String id = Reply.read(scan(OLD)).events().get(ARCHIVED_VERSION).get("event_id").text();
+        stop();
+        start();
+        gate.close();
+        RespClient client = send("EAPPEND", OLD, "E", "EVENT_ID", id, "PAYLOAD", "x".repeat(9_000));
+        return client;
+    }
+
+    @Test
+    void append_waitsForTheArchive_andOnlyItsOwnConnectionWaitsWithIt() throws IOException {
+        RespClient client = retryArchivedAppend();
+        client.send("EAPPEND", "later", "Second");
+        while (gate.waiting() == 0) {
+            Polling.pause();
+        }
+        long other = Reply.read(send("EAPPEND", NEW, "E")).get("partition_sequence").number();
+        gate.open();
+
+        assertThat(Reply.read(client).get("stream_version").number()).isEqualTo(ARCHIVED_VERSION);
+        assertThat(Reply.read(client).get("partition_sequence").number()).isEqualTo(other + 1);
+    }
+
+    @Test
+    @SystemTest
+    void append_fails_ifTheArchiveNeverAnswers() throws IOException {
+        assertThat(retryArchivedAppend().readFrame())
+                .startsWith("-READERR")
+                .contains("the archive has not answered");
     }
 }

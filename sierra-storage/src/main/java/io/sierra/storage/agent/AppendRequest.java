@@ -60,6 +60,14 @@ public abstract non-sealed class AppendRequest extends MailboxEntry implements N
         return false;
     }
 
+    /**
+     * Identifies the caller. Its appends to one partition are stored in the order in which they
+     * were offered.
+     */
+    public Object origin() {
+        return sink;
+    }
+
     /** Receiver of the result. */
     public final AppendSink sink() {
         return sink;

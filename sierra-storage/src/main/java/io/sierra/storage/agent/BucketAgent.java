@@ -1,6 +1,7 @@
 package io.sierra.storage.agent;
 
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.SyncPolicy;
@@ -47,6 +48,9 @@ public final class BucketAgent implements Runnable {
     /** Time in which a thread of the same process that has got its answer may be back. */
     private static final long LINGER_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
+    /** Time between two attempts of an append that waits for the archive. */
+    private static final long ARCHIVE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
     /** Free heap that tells a program which runs well from one that is running out of it. */
     private static final int SPARE_BYTES = 500_000;
 
@@ -66,6 +70,7 @@ public final class BucketAgent implements Runnable {
     private final List<AppendRequest> group = new ArrayList<>(GROUP);
 
     private final AnsweredSinks sinks = new AnsweredSinks();
+    private final ArchiveWaits archiveWaits;
 
     /** Array that nobody needs; without this field its allocation could be left out. */
     @SuppressWarnings("unused")
@@ -111,6 +116,7 @@ public final class BucketAgent implements Runnable {
         this.batches = buckets.stream().map(BucketBatch::new).toList();
         this.batchesById = new @Nullable BucketBatch[partitioning.bucketCount()];
         batches.forEach(batch -> batchesById[batch.bucket().bucketId()] = batch);
+        this.archiveWaits = new ArchiveWaits(partitioning);
         this.options = options;
         this.clock = clock;
         this.onBatch = onBatch;
@@ -151,6 +157,13 @@ public final class BucketAgent implements Runnable {
         return mailbox.size();
     }
 
+    /**
+     * Whether an append waits for the archive, so that {@link #doWork} must be called again soon.
+     */
+    public boolean waitsForArchive() {
+        return !archiveWaits.isEmpty();
+    }
+
     /** Ends {@link #run} once everything that was accepted is answered. Any thread. */
     public void close() {
         mailbox.close();
@@ -165,7 +178,7 @@ public final class BucketAgent implements Runnable {
             try {
                 int work = doWork(System.nanoTime());
                 if (work == 0) {
-                    if (last) {
+                    if (last && archiveWaits.isEmpty()) {
                         return;
                     }
                     mailbox.await(idleTimeoutNanos(System.nanoTime()));
@@ -191,7 +204,8 @@ public final class BucketAgent implements Runnable {
     public int doWork(long nowNanos) {
         nowMillis = clock.millis();
         int tasks = mailbox.runTasks(TASK_LIMIT);
-        int appends = drainMailbox();
+        int appends = archiveWaits.isEmpty() ? 0 : retryArchiveWaits();
+        appends += drainMailbox();
         for (int i = 0; i < batches.size(); i++) { // an idle round needs no memory
             BucketBatch batch = batches.get(i);
             if (!batch.isEmpty()) {
@@ -251,14 +265,49 @@ public final class BucketAgent implements Runnable {
     private void stage(AppendRequest request) {
         BucketStore store = batchOf(request).store();
         try {
-            request.staged =
-                    store.stage(
-                            request,
-                            new BucketStore.Leader(
-                                    EventStore.ALONE_TERM, nowMillis, /* refusesNew= */ null));
+            AppendResult result = BucketStore.WAITS_FOR_ARCHIVE;
+            if (archiveWaits.holdsBack(request)) {
+                store.readAheadFor(request, nowMillis);
+            } else {
+                result = store.stage(request, leader());
+            }
+            if (BucketStore.waitsForArchive(result)) {
+                archiveWaits.add(request);
+            }
+            request.staged = result;
         } catch (RuntimeException | Error e) {
             fail(store, e);
         }
+    }
+
+    private BucketStore.Leader leader() {
+        return new BucketStore.Leader(EventStore.ALONE_TERM, nowMillis, /* refusesNew= */ null);
+    }
+
+    /**
+     * Moves the appends that need not wait any longer into their batches, and returns their number.
+     */
+    private int retryArchiveWaits() {
+        if (!batches.stream().allMatch(BucketBatch::isEmpty)) {
+            return 0; // after an error, a waiting append may still be linked into its old batch
+        }
+        int[] staged = {0};
+        archiveWaits.retry(request -> {
+            BucketBatch batch = batchOf(request);
+            request.staged = null;
+            try {
+                request.staged = batch.store().stage(request, leader());
+            } catch (RuntimeException | Error e) {
+                fail(batch.store(), e);
+            }
+            if (BucketStore.waitsForArchive(request.staged)) {
+                return false;
+            }
+            batch.add(request);
+            staged[0]++;
+            return true;
+        });
+        return staged[0];
     }
 
     /** Makes a batch durable and then visible: alone this node is the quorum. */
@@ -352,6 +401,9 @@ public final class BucketAgent implements Runnable {
 
     /** Time to sleep if nothing comes: the last write may have to be synced before. */
     long idleTimeoutNanos(long nowNanos) {
+        if (!archiveWaits.isEmpty()) {
+            return ARCHIVE_RETRY_NANOS;
+        }
         return options.syncPolicy == SyncPolicy.INTERVAL && !durableEndNoted
                 ? Math.min(lastSyncNanos + options.syncIntervalNanos - nowNanos, IDLE_NANOS)
                 : IDLE_NANOS;

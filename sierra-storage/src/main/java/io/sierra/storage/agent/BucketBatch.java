@@ -49,8 +49,9 @@ final class BucketBatch {
     }
 
     /**
-     * Answers all requests. Refusals have waited, too: they may rest on an append of the batch.
-     * After an error the rest stays in the batch, for the next call.
+     * Answers all requests except those in {@link ArchiveWaits}. Refusals have waited, too: they
+     * may rest on an append of the batch. After an error the rest stays in the batch, for the next
+     * call.
      */
     void answer(AnsweredSinks sinks) {
         for (AppendRequest request = first; request != null; request = first) {
@@ -58,7 +59,9 @@ final class BucketBatch {
             first = request.next;
             last = first == null ? null : last;
             request.next = null;
-            sinks.answer(request, result);
+            if (!BucketStore.waitsForArchive(request.staged)) {
+                sinks.answer(request, result);
+            }
         }
         sinks.flush();
     }

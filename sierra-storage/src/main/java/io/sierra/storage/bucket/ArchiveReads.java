@@ -1,8 +1,10 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.read.ArchivedFrames;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
@@ -20,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads in the archive for the bucket's thread, on other threads. An append needs a frame from
- * there if it repeats the id of an archived event. If that frame does not come at once, the append
- * is refused for now, and its next attempt finds the frame in memory.
+ * there if it repeats the id of an archived event, or if the end of its stream is archived. If that
+ * frame does not come at once, the append is held back ({@link BucketStore#WAITS_FOR_ARCHIVE}), and
+ * a later attempt finds the frame in memory.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class ArchiveReads implements ArchivedFrames {
@@ -33,6 +36,9 @@ final class ArchiveReads implements ArchivedFrames {
 
     /** Time for which a failure is told to further attempts: the archive may be back. */
     private static final long FAILED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Time without a completed read after which waiting appends fail. */
+    private static final long TIMEOUT_SECONDS = 5;
 
     /** Frames that are remembered: those of a client's longest pipeline. */
     private static final int MAX_FRAMES = 4_096;
@@ -55,6 +61,9 @@ final class ArchiveReads implements ArchivedFrames {
     private final LinkedHashMap<Long, CompletableFuture<Outcome>> frames = new LinkedHashMap<>();
 
     private final AtomicInteger framesUnderWay = new AtomicInteger();
+
+    /** When a read last completed, or began while none was in flight. */
+    @Published private volatile long lastProgressNanos;
 
     /** End of the read of a frame. */
     private record Outcome(long nanos, @Nullable IOException failure) {
@@ -107,7 +116,7 @@ final class ArchiveReads implements ArchivedFrames {
                 throw failure;
             }
         } catch (TimeoutException _) {
-            throw new NotYetException();
+            throw notYet();
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             throw new NotYetException();
@@ -117,15 +126,25 @@ final class ArchiveReads implements ArchivedFrames {
         }
     }
 
+    private IOException notYet() {
+        return System.nanoTime() - lastProgressNanos < TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)
+                ? new NotYetException()
+                : new UnreachableException(
+                        "the archive has not answered for %d seconds; nothing was written"
+                                .formatted(TIMEOUT_SECONDS));
+    }
+
     private static boolean isStale(CompletableFuture<Outcome> read) {
         return read.state() == CompletableFuture.State.SUCCESS && read.resultNow().isStale();
     }
 
-    private CompletableFuture<Outcome> begin(long location) throws NotYetException {
+    private CompletableFuture<Outcome> begin(long location) throws IOException {
         if (framesUnderWay.get() >= MAX_FRAMES) {
-            throw new NotYetException();
+            throw notYet();
         }
-        framesUnderWay.incrementAndGet();
+        if (framesUnderWay.getAndIncrement() == 0) {
+            lastProgressNanos = System.nanoTime();
+        }
         CompletableFuture<Outcome> read =
                 submit(() -> {
                     try (FrameCursor cursor = reader.cursor()) {
@@ -136,6 +155,7 @@ final class ArchiveReads implements ArchivedFrames {
                     } catch (IOException e) {
                         return new Outcome(System.nanoTime(), e);
                     } finally {
+                        lastProgressNanos = System.nanoTime();
                         framesUnderWay.decrementAndGet();
                     }
                 });

@@ -81,6 +81,26 @@ public record BucketFiles(
             SpareSegment spare,
             ByteBuffer batch)
             throws IOException {
+        return create(
+                segment,
+                previousDataEnd,
+                positions,
+                carriedBytes,
+                spare,
+                batch,
+                /* reserve= */ null);
+    }
+
+    /** The same; on a full disk the segment is taken from {@code reserve} unless that is null. */
+    SegmentWriter create(
+            SegmentId segment,
+            long previousDataEnd,
+            Collection<Checkpoint.Position> positions,
+            long carriedBytes,
+            SpareSegment spare,
+            ByteBuffer batch,
+            @Nullable Reserve reserve)
+            throws IOException {
         String path = segment.dataFile();
         device.createDirectories(segment.directory());
         device.delete(path);
@@ -92,7 +112,9 @@ public record BucketFiles(
             int checkpointLength = (int) FrameEncoder.lengthOfCheckpoint(positions.size());
             long end = SegmentHeader.LENGTH_BYTES + (long) checkpointLength;
             allocator = allocator(path, allocatedEnd);
-            if (!allocator.allocate(end + carriedBytes)) {
+            if (!allocator.allocate(end + carriedBytes)
+                    && (reserve == null
+                            || !allocator.allocateInReserve(end + carriedBytes, reserve))) {
                 throw new IOException(
                         "%s: no room for a new segment: %s"
                                 .formatted(device.describe(path), allocator.shortage()));

@@ -241,6 +241,22 @@ final class BucketWriter implements AutoCloseable {
         return isLeft ? null : refusal;
     }
 
+    /** Does the same as {@link #makeRoom} for an entry that may use the reserve of a full disk. */
+    @Nullable Failure makeRoomInReserve(int lengthBytes, Reserve reserve) throws IOException {
+        Failure refusal = makeRoom(lengthBytes);
+        if (!(refusal instanceof Failure.DiskFull) || segmentWriter.isBatchFull(lengthBytes)) {
+            return refusal;
+        }
+        long needed = lengthBytes + FrameEncoder.lengthOfEmpty();
+        if (rollingOver || !segmentWriter.fits(needed)) {
+            refusal = rollOver(needed, /* givesBackRoom= */ false, reserve);
+            if (refusal != null) {
+                return refusal;
+            }
+        }
+        return segmentWriter.allocateInReserve(needed, reserve) ? null : diskFull();
+    }
+
     private boolean isSpareWanted() {
         SegmentLengths lengths = files.lengths();
         return segmentWriter.addedBytes() > lengths.spareAfterBytes()
@@ -314,10 +330,11 @@ final class BucketWriter implements AutoCloseable {
      * @param neededBytes room that the next one must have
      */
     private @Nullable Failure rollOver(long neededBytes) throws IOException {
-        return rollOver(neededBytes, /* givesBackRoom= */ false);
+        return rollOver(neededBytes, /* givesBackRoom= */ false, /* reserve= */ null);
     }
 
-    private @Nullable Failure rollOver(long neededBytes, boolean givesBackRoom) throws IOException {
+    private @Nullable Failure rollOver(
+            long neededBytes, boolean givesBackRoom, @Nullable Reserve reserve) throws IOException {
         Failure refusal = makeAllDurable();
         if (refusal != null) {
             return refusal;
@@ -333,7 +350,7 @@ final class BucketWriter implements AutoCloseable {
             return new Failure.MailboxFull(bucketId); // a quorum makes room
         }
         SegmentId next = ended.segment().next();
-        Shortage shortage = spare.isReady() ? null : shortageOfSegment();
+        Shortage shortage = shortageOfSegment(reserve, carried.lengthBytes());
         if (shortage != null) {
             return noNewSegment(shortage, "there is no room");
         }
@@ -346,7 +363,8 @@ final class BucketWriter implements AutoCloseable {
                             positions,
                             carried.lengthBytes(),
                             spare,
-                            ended.batch());
+                            ended.batch(),
+                            reserve);
         } catch (IOException e) {
             Shortage found = Shortage.of(e, files.device(), SegmentAllocator.STEP_BYTES);
             return noNewSegment(found, e.toString());
@@ -384,20 +402,27 @@ final class BucketWriter implements AutoCloseable {
     private void noteNewSegment() {
         rollingOver = false;
         if (noNewSegment != null) {
-            LOG.info("bucket {}: there is room again, appends resume", bucketId);
+            if (segmentWriter.shortage() == null) {
+                LOG.info("bucket {}: there is room again, appends resume", bucketId);
+            }
             noNewSegment = null;
         }
     }
 
     /**
-     * Ends the open segment, if there is room for the next one. Without room nothing is tried:
-     * appends would be refused from then on, for which this segment may have room.
+     * Ends the open segment, if there is room for the next one in the reserve at least. Without
+     * room nothing is tried: appends would be refused from then on, for which this segment may have
+     * room.
      *
      * @return the reason why it cannot end yet; null if it has ended
      */
     @Nullable String endOpenSegment() throws IOException {
-        Shortage shortage = spare.isReady() ? null : shortageOfSegment();
-        Failure refusal = shortage == null ? rollOver(/* neededBytes= */ 0) : refusal(shortage);
+        Shortage shortage = shortageOfSegment(Reserve.DELETION, unconfirmedBytes);
+        Failure refusal =
+                shortage == null
+                        ? rollOver(
+                                /* neededBytes= */ 0, /* givesBackRoom= */ false, Reserve.DELETION)
+                        : refusal(shortage);
         return refusal == null ? null : refusal.toString();
     }
 
@@ -406,12 +431,12 @@ final class BucketWriter implements AutoCloseable {
      * not used. Returns whether it has ended.
      */
     boolean endQuietSegment() throws IOException {
-        if (!spare.isReady() && shortageOfSegment() != null) {
+        if (shortageOfSegment(Reserve.DELETION, unconfirmedBytes) != null) {
             return false;
         }
         noteDurableEnd();
         boolean isToCut = mayBeCut() && segmentWriter.stagedEnd() == notedEnd;
-        return rollOver(/* neededBytes= */ 0, isToCut) == null;
+        return rollOver(/* neededBytes= */ 0, isToCut, Reserve.DELETION) == null;
     }
 
     private boolean tooManySealsPending() {
@@ -428,6 +453,18 @@ final class BucketWriter implements AutoCloseable {
         return shortageOfSegment() instanceof Shortage.DiskFull
                 ? diskFull()
                 : new Failure.IndexingFailed(bucketId, failed);
+    }
+
+    /** Returns null if the spare file, the disk or the given reserve has room for a new segment. */
+    private @Nullable Shortage shortageOfSegment(@Nullable Reserve reserve, long carriedBytes) {
+        Shortage shortage = spare.isReady() ? null : shortageOfSegment();
+        boolean isInReserve =
+                reserve != null
+                        && shortage instanceof Shortage.DiskFull
+                        && reserve.allows(
+                                diskFull().usableBytes(),
+                                carriedBytes + SegmentAllocator.STEP_BYTES);
+        return isInReserve ? null : shortage;
     }
 
     private @Nullable Shortage shortageOfSegment() {
@@ -634,7 +671,7 @@ final class BucketWriter implements AutoCloseable {
         }
     }
 
-    private Failure diskFull() {
+    private Failure.DiskFull diskFull() {
         try {
             return new Failure.DiskFull(files.device().usableBytes());
         } catch (IOException e) {

@@ -6,6 +6,7 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ final class EraseBatch {
     private final Erasures erasures = new Erasures();
     private final NavigableSet<Integer> segments = new TreeSet<>();
     private final EraseObstacles obstacles;
+    private final CompactedSizes sizes = new CompactedSizes();
 
     /** First segment that may have dead entries; none does in a store that is no replica. */
     private final int firstUnexamined;
@@ -64,6 +66,21 @@ final class EraseBatch {
         return segments.first();
     }
 
+    /** The segments that are left, in ascending order. */
+    NavigableSet<Integer> segments() {
+        return Collections.unmodifiableNavigableSet(segments);
+    }
+
+    /** Number of tombstones. */
+    int size() {
+        return orders.size();
+    }
+
+    /** Sizes that segments will have after compaction, as far as they were measured. */
+    CompactedSizes sizes() {
+        return sizes;
+    }
+
     /** Notes a segment as done, but for its damage. */
     void onDone(SegmentId segment, SegmentReplacer.Outcome outcome) throws IOException {
         if (!outcome.damage().isEmpty()) {
@@ -74,6 +91,7 @@ final class EraseBatch {
             }
         }
         segments.remove(segment.segmentNumber());
+        sizes.remove(segment.segmentNumber());
     }
 
     /** {@link EraseNotes#examinedSegments} once no segment is left. */

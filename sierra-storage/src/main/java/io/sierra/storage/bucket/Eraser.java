@@ -19,11 +19,13 @@ import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +50,9 @@ import org.slf4j.LoggerFactory;
  * <p>Damage stays as it is in the new file, and holds up only the orders whose events may be in it
  * ({@link EraseObstacles}).
  *
+ * <p>On a full disk compaction starts without delay. While the disk lacks room for a whole segment,
+ * the segment with the fewest survivors goes first ({@link CompactedSizes}).
+ *
  * <p>Only confirmed orders change files. The methods are for any thread, except where they say
  * otherwise.
  */
@@ -59,9 +64,21 @@ final class Eraser implements AutoCloseable {
 
     private static final int NO_SEGMENT = -1;
 
+    /**
+     * Number of segments from which expiries alone end an open segment at most once a day. Segments
+     * are never removed.
+     */
+    static final int MANY_SEGMENTS = 2_000;
+
+    /**
+     * Pending tombstones from which retention policies pause when half of the reserve is used up.
+     */
+    private static final int MAX_PENDING_IN_RESERVE = 1_000;
+
     private final int bucketId;
     private final BucketFiles files;
     private final BucketIndex index;
+    private final BucketArchive archive;
     private final Supplier<Catalogue> catalogue;
     private final WaitingOrders waiting;
     private final OrderLookups lookups;
@@ -80,6 +97,15 @@ final class Eraser implements AutoCloseable {
     @Published private volatile @Nullable EraseNotes notes;
     @Published private volatile int segmentsLeft;
     @Published private volatile int segmentToEnd = NO_SEGMENT;
+
+    /** The last segment that was ended for a batch. Bucket's thread only. */
+    private int lastEndedSegment = NO_SEGMENT;
+
+    /** Free space on the disk at the last check. */
+    @Published private volatile long usableBytes = Long.MAX_VALUE;
+
+    /** Space that must be freed before the next segment can be compacted; 0 if there is enough. */
+    @Published private volatile long missingBytes;
 
     /** Reason why the open segment cannot end yet. */
     @Published private volatile @Nullable String endProblem;
@@ -102,6 +128,7 @@ final class Eraser implements AutoCloseable {
         this.bucketId = bucketId;
         this.files = files;
         this.index = index;
+        this.archive = archive;
         this.catalogue = catalogue;
         this.waiting = new WaitingOrders(hidden, confirmed, files.eraseDelayMillis());
         this.lookups = new OrderLookups(index, damage);
@@ -228,7 +255,7 @@ final class Eraser implements AutoCloseable {
     }
 
     /** Whether there is something to do. To be asked now and then by the bucket's thread. */
-    boolean isDue() {
+    boolean isDue(int openSegment) {
         long now = files.clock().millis();
         if (waiting.isEmpty()
                 || now - lastLookMillis < Math.min(LOOK_MILLIS, files.eraseDelayMillis())) {
@@ -238,7 +265,43 @@ final class Eraser implements AutoCloseable {
         if (waiting.isFarewellDue(now)) {
             task.request(); // thousands of them would hold up appends
         }
-        return waiting.hasDue(now);
+        checkSpace();
+
+        boolean addsSegment = openSegment >= MANY_SEGMENTS && openSegment == lastEndedSegment + 1;
+        return waiting.hasDue(
+                now,
+                Math.max(files.eraseDelayMillis(), addsSegment ? TimeUnit.DAYS.toMillis(1) : 0),
+                isUrgent());
+    }
+
+    private void checkSpace() {
+        try {
+            usableBytes = files.device().usableBytes();
+        } catch (IOException _) {
+            usableBytes = Long.MAX_VALUE; // a write will report the problem
+        }
+    }
+
+    private boolean isUrgent() {
+        return isDiskFull() || missingBytes > 0;
+    }
+
+    private boolean isDiskFull() {
+        return usableBytes < SegmentAllocator.RESERVED_BYTES + SegmentAllocator.STEP_BYTES;
+    }
+
+    /** Free space with which any segment can be compacted without touching the reserve. */
+    private long ampleBytes() {
+        return SegmentAllocator.RESERVED_BYTES
+                + SegmentAllocator.STEP_BYTES
+                + files.segmentSizeBytes();
+    }
+
+    /** Whether retention policies should issue no more tombstones for now. */
+    boolean isCrowded() {
+        return waiting.isCrowded()
+                || (!Reserve.BACKLOG.allows(usableBytes, 0)
+                        && waiting.all().size() >= MAX_PENDING_IN_RESERVE);
     }
 
     /**
@@ -250,7 +313,10 @@ final class Eraser implements AutoCloseable {
     boolean goOn(int openSegment) {
         waiting.onDurable();
         task.request();
-        return openSegment == segmentToEnd;
+        if (openSegment == segmentToEnd) {
+            lastEndedSegment = openSegment;
+        }
+        return openSegment == lastEndedSegment;
     }
 
     /** Notes why the open segment cannot end; null if it can, or need not. */
@@ -289,13 +355,52 @@ final class Eraser implements AutoCloseable {
 
     /** Goes through the next segment of a batch; returns false if that has to wait. */
     private boolean eraseNext(EraseBatch batch) throws IOException {
-        int next = batch.nextSegment();
+        checkSpace();
+        if (usableBytes < ampleBytes()) {
+            return eraseSmallest(batch);
+        }
+        missingBytes = 0;
+        return erase(batch, batch.nextSegment());
+    }
+
+    /** Does the same while the disk lacks room for a whole segment. */
+    private boolean eraseSmallest(EraseBatch batch) throws IOException {
+        int sealed = index.sealedSegments();
+        CompactedSizes sizes = batch.sizes();
+        // Archived segments come last: compacting them frees no local space.
+        Stream<Integer> candidates =
+                batch.segments().headSet(sealed).stream()
+                        .sorted(Comparator.comparing(archive::has));
+        int unmeasured = sizes.nextToMeasure(candidates, usableBytes);
+        if (unmeasured != CompactedSizes.NONE) {
+            sizes.put(
+                    unmeasured,
+                    replacer.measure(
+                            files.segment(bucketId, unmeasured), batch.erasures(), partitionIds));
+            return true;
+        }
+        missingBytes = sizes.missingBytes(usableBytes);
+        if (missingBytes == 0 && sizes.smallest() != CompactedSizes.NONE) {
+            return erase(batch, sizes.smallest());
+        }
+        Integer unsealed = batch.segments().ceiling(sealed);
+        if (missingBytes > 0 && waiting.all().size() > batch.size()) {
+            underWay =
+                    null; // starts again with the newer tombstones, which may leave fewer survivors
+            waiting.onEnd(List.of(), Map.of(), files.clock().millis());
+        } else if (unsealed != null) {
+            segmentToEnd = unsealed;
+        }
+        return false;
+    }
+
+    private boolean erase(EraseBatch batch, int next) throws IOException {
         if (next >= index.sealedSegments()) {
             segmentToEnd = next;
             return false; // the bucket's thread ends it
         }
         if (batch.erasures().hasExpiries()
-                && !catalogue.get().isReadyForExpiry(next, task::request)) {
+                && !catalogue.get().isReadyForExpiry(next, batch.nextSegment(), task::request)) {
             return false;
         }
         SegmentId segment = files.segment(bucketId, next);
@@ -304,7 +409,7 @@ final class Eraser implements AutoCloseable {
                         segment,
                         batch.erasures(),
                         partitionIds,
-                        waiting.isLate(files.clock().millis()));
+                        isDiskFull() || waiting.isLate(files.clock().millis()));
         if (outcome.isIndexStale()) {
             index.renew(next);
         }
@@ -316,7 +421,7 @@ final class Eraser implements AutoCloseable {
     /** Returns null if there are no orders for one. */
     private @Nullable EraseBatch beginBatch() throws IOException {
         long now = files.clock().millis();
-        List<Erasure> orders = waiting.nextBatch(now);
+        List<Erasure> orders = waiting.nextBatch(now, isUrgent());
         if (orders.isEmpty()) {
             return null;
         }
@@ -345,6 +450,7 @@ final class Eraser implements AutoCloseable {
                     heldUp.values().iterator().next());
         }
         segmentToEnd = NO_SEGMENT;
+        missingBytes = 0;
         underWay = null;
         waiting.onEnd(carriedOut, heldUp, files.clock().millis());
     }
@@ -362,17 +468,33 @@ final class Eraser implements AutoCloseable {
         if (left.isEmpty()) {
             return EraseStatus.NOTHING;
         }
-        String failure = task.lastError();
-        failure = failure == null ? endProblem : failure;
-        if (failure == null && waiting.hasExpiries()) {
-            failure = catalogue.get().lastError();
-        }
+        String failure = problem();
         return new EraseStatus(
                 left.size(),
                 segmentsLeft,
                 TimeUnit.NANOSECONDS.toMillis(
                         left.stream().mapToLong(Erasure::timeNanos).min().orElse(0)),
                 failure == null ? waiting.obstacleOf(left) : failure);
+    }
+
+    /** Reason why compaction makes no progress, other than corruption; null if there is none. */
+    private @Nullable String problem() {
+        if (missingBytes > 0) {
+            return "disk full: free %d bytes, or delete more events, so that a segment of bucket %d can be compacted"
+                    .formatted(missingBytes, bucketId);
+        }
+        String failure = task.lastError();
+        failure = failure == null ? endProblem : failure;
+        if (failure == null && waiting.hasExpiries()) {
+            failure = catalogue.get().lastError();
+        }
+        if (!isDiskFull()) {
+            return failure;
+        }
+        failure = failure == null ? index.sealingError() : failure;
+        return failure == null
+                ? null
+                : "%s; free up to %d bytes".formatted(failure, ampleBytes() - usableBytes);
     }
 
     @Override

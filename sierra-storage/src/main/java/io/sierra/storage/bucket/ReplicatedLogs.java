@@ -173,10 +173,21 @@ public final class ReplicatedLogs implements AutoCloseable {
      * @throws MisfitException if the two logs differ before it; nothing has changed then
      */
     public boolean append(EncodedEntry sent) {
+        return append(sent, /* isMajorityFull= */ false);
+    }
+
+    /**
+     * The same.
+     *
+     * @param isMajorityFull whether the leader accepts no new events, so that any entry may use the
+     *     reserve
+     */
+    public boolean append(EncodedEntry sent, boolean isMajorityFull) {
         PartitionLog log = log(sent.partitionId());
         EncodedEntry entry = sent.isCut() ? chained(sent, log) : sent;
         if (!writer.mayWait(log, entry.lengthBytes(), replacedBytes(log, entry.logIndex()))
-                || !hasRoom(entry.lengthBytes(), entry.kind() == FrameKind.TERM_START)) {
+                || !(hasRoom(entry.lengthBytes(), entry.kind() == FrameKind.TERM_START)
+                        || hasRoomInReserve(entry, isMajorityFull))) {
             return false;
         }
         FrameStamp stamp = writer.stamp(log.watermark().end());
@@ -389,6 +400,23 @@ public final class ReplicatedLogs implements AutoCloseable {
             Failure refusal =
                     isVote ? writer.makeRoomForVote(lengthBytes) : writer.makeRoom(lengthBytes);
             return refusal == null;
+        } catch (IOException e) {
+            writer.fail(e);
+            return false;
+        }
+    }
+
+    private boolean hasRoomInReserve(EncodedEntry entry, boolean isMajorityFull) {
+        reader.standAt(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
+        boolean isDeletion =
+                entry.kind().hasEvents() && Reserve.isForDeletion(reader.partitionKey());
+        try {
+            return (isDeletion || isMajorityFull)
+                    && writer.failure() == null
+                    && writer.makeRoomInReserve(
+                                    entry.lengthBytes(),
+                                    isDeletion ? Reserve.DELETION : Reserve.BACKLOG)
+                            == null;
         } catch (IOException e) {
             writer.fail(e);
             return false;

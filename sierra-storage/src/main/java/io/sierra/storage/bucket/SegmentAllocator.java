@@ -38,8 +38,11 @@ final class SegmentAllocator implements AutoCloseable {
      */
     private static final int VOTES_BYTES = 64 << 10;
 
-    /** Room left on the disk for indexes, for votes and for the operator. */
-    private static final long RESERVED_BYTES = 32L * STEP_BYTES;
+    /**
+     * Free space that appends leave for indexes, votes, deletion (see {@link Reserve}) and the
+     * operator.
+     */
+    static final long RESERVED_BYTES = 32L * STEP_BYTES;
 
     /**
      * Bytes by which the file grows at a time. With less its mappings would be renewed more often;
@@ -186,22 +189,55 @@ final class SegmentAllocator implements AutoCloseable {
     }
 
     /** Does the same as {@link #allocate} for a vote, which may take what is left on the disk. */
-    synchronized boolean allocateForVote(long end) {
+    boolean allocateForVote(long end) {
         try {
             if (!device.overwritesInPlace() && device.usableBytes() < STEP_BYTES) {
                 return false;
             }
             if (end > allocatedEnd) {
-                int length = (int) Math.min(VOTES_BYTES, capacity - allocatedEnd);
-                growTo(allocatedEnd + length);
-                file.write(ZEROS.slice(0, length), allocatedEnd);
-                file.sync();
-                allocatedEnd += length;
+                fillTo(Math.min(allocatedEnd + VOTES_BYTES, capacity));
             }
             return end <= allocatedEnd;
         } catch (IOException e) {
             LOG.debug("{}: no room for a vote", file.name(), e);
             return false;
+        }
+    }
+
+    /**
+     * Allocates from the reserve of a full disk. Keeps room for votes after {@code end}, but none
+     * that an append could use.
+     *
+     * @return false if the reserve is used up
+     */
+    boolean allocateInReserve(long end, Reserve reserve) {
+        try {
+            long wantedEnd = Math.min(end + VOTES_BYTES, capacity);
+            boolean isAllocated = Math.min(end + VOTES_BYTES / 2, capacity) <= allocatedEnd;
+            if (isAllocated && device.overwritesInPlace()) {
+                return true;
+            }
+            if (!reserve.allows(device.usableBytes(), Math.max(0, wantedEnd - allocatedEnd))) {
+                return false;
+            }
+            if (!isAllocated) {
+                fillTo(wantedEnd);
+            }
+            return true;
+        } catch (IOException e) {
+            LOG.debug("{}: no room in the reserve", file.name(), e);
+            return false;
+        }
+    }
+
+    /** Writes zeros up to {@code end}, whatever space is left on the disk. */
+    private synchronized void fillTo(long end) throws IOException {
+        while (allocatedEnd < end) {
+            int length = (int) Math.min(STEP_BYTES, end - allocatedEnd);
+            growTo(allocatedEnd + length);
+            file.write(ZEROS.slice(0, length), allocatedEnd);
+            file.sync();
+            allocatedEnd += length;
         }
     }
 
@@ -263,10 +299,7 @@ final class SegmentAllocator implements AutoCloseable {
                 if (!hasRoom(device, step)) {
                     return refuseFullDisk(end);
                 }
-                growTo(allocatedEnd + step);
-                file.write(ZEROS.slice(0, step), allocatedEnd);
-                file.sync();
-                allocatedEnd += step;
+                fillTo(allocatedEnd + step);
             }
         } catch (IOException e) {
             return refuse(end, Shortage.of(e, device, STEP_BYTES), e.toString());

@@ -125,6 +125,50 @@ final class SegmentReplacer {
                     files.device().describe(segment.dataFile())
                             + " has no known end: the next segment is damaged");
         }
+        Plan plan = plan(segment, end, orders, partitionIds, isUrgent);
+        SegmentEraser eraser = plan.eraser();
+        if (plan.isNeeded()) {
+            archive.beforeErasing(segment.segmentNumber());
+            write(eraser, segment, end.dataEnd(), orders, isUrgent);
+        }
+        // Always: an attempt before this one may have got no further than the new name.
+        files.mappings().invalidate(segment.dataFile());
+        hasReplaced = true;
+        files.device().syncDirectory(segment.directory());
+        files.device().syncDirectory(SegmentId.bucketDirectory(bucketId));
+        // A new index would end at the damage; the old one still tells what is lost.
+        boolean isIndexStale = plan.hasRuns() && eraser.damage().isEmpty();
+        return new Outcome(eraser.damage(), plan.unsure(), isIndexStale);
+    }
+
+    /**
+     * Returns the size of the file that {@link #replace} would write, or 0 if it would write none.
+     */
+    long measure(SegmentId segment, Erasures orders, List<Integer> partitionIds)
+            throws IOException {
+        try {
+            SegmentEnd end = files.endOf(segment);
+            if (end == null || !end.hasDataEnd()) {
+                return 0;
+            }
+            Plan plan = plan(segment, end, orders, partitionIds, /* isUrgent= */ () -> true);
+            return plan.isNeeded() ? plan.eraser().packedBytes(open(segment), end.dataEnd()) : 0;
+        } catch (CorruptSegmentException _) {
+            return 0; // reported by replace
+        }
+    }
+
+    /** The result of reading a segment once, before it is written. */
+    private record Plan(
+            SegmentEraser eraser, boolean isNeeded, boolean hasRuns, Set<Integer> unsure) {}
+
+    private Plan plan(
+            SegmentId segment,
+            SegmentEnd end,
+            Erasures orders,
+            List<Integer> partitionIds,
+            BooleanSupplier isUrgent)
+            throws IOException {
         ReplacedEntries.Found dead =
                 files.features().has(Features.REPLICAS)
                         ? ReplacedEntries.in(
@@ -144,18 +188,7 @@ final class SegmentReplacer {
         boolean isNeeded =
                 eraser.isNeeded(open(segment), end.dataEnd())
                         || isMostlyUnused(segment, end.dataEnd());
-        if (isNeeded) {
-            archive.beforeErasing(segment.segmentNumber());
-            write(eraser, segment, end.dataEnd(), orders, isUrgent);
-        }
-        // Always: an attempt before this one may have got no further than the new name.
-        files.mappings().invalidate(segment.dataFile());
-        hasReplaced = true;
-        files.device().syncDirectory(segment.directory());
-        files.device().syncDirectory(SegmentId.bucketDirectory(bucketId));
-        // A new index would end at the damage; the old one still tells what is lost.
-        boolean isIndexStale = runs != null && runs.hasRuns() && eraser.damage().isEmpty();
-        return new Outcome(eraser.damage(), dead.unsure(), isIndexStale);
+        return new Plan(eraser, isNeeded, runs != null && runs.hasRuns(), dead.unsure());
     }
 
     /** Whether a file has far more room than frames: its segment may have ended for this batch. */

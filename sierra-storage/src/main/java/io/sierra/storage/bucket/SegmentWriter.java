@@ -122,6 +122,11 @@ final class SegmentWriter implements AutoCloseable {
         return allocator.allocateForVote(stagedEnd() + lengthBytes);
     }
 
+    /** Does the same as {@link #allocate} from the reserve of a full disk. */
+    boolean allocateInReserve(long lengthBytes, Reserve reserve) {
+        return allocator.allocateInReserve(stagedEnd() + lengthBytes, reserve);
+    }
+
     /** Whether so many more bytes can be written without letting the file grow. */
     boolean isAllocated(long lengthBytes) {
         return allocator.isComplete(stagedEnd() + lengthBytes);

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A batch takes all orders to erase, also those that are not due: each segment is written once
  * for all. An expiry waits for the whole delay, since the ids of its events are forgotten
- * afterwards. Expiries begin one batch for each delay at most, unless they are many.
+ * afterwards. Expiries begin one batch for each delay at most, unless they are many or the disk is
+ * full.
  */
 final class WaitingOrders {
     /** Orders that may wait: they take memory. */
@@ -56,6 +57,9 @@ final class WaitingOrders {
 
     private static final int NUMBER_BITS = 48;
 
+    /** Added to the number of a tombstone that is applied before it is in the local log. */
+    static final long AHEAD_OF_LOG = 1L << (NUMBER_BITS - 1);
+
     /**
      * Orders that readers follow: the confirmed ones, and after a start all erasures in the logs.
      */
@@ -80,6 +84,7 @@ final class WaitingOrders {
     private final Map<Long, Long> doneMillis = new HashMap<>();
 
     private boolean isInBatch;
+
     private long retryMillis = Long.MIN_VALUE;
     private long lastExpiryMillis;
 
@@ -136,15 +141,22 @@ final class WaitingOrders {
                 < (feature.equals(Features.EXPIRED) ? MAX_WAITING_TO_EXPIRE : MAX_WAITING);
     }
 
-    /** Whether a batch is under way, or should begin. */
-    synchronized boolean hasDue(long nowMillis) {
+    /**
+     * Whether a batch is under way, or should begin.
+     *
+     * @param intervalMillis time between two batches of expiries; at least the delay
+     * @param isUrgent whether all tombstones are due, because their disk space is needed
+     */
+    synchronized boolean hasDue(long nowMillis, long intervalMillis, boolean isUrgent) {
         if (isInBatch) {
             return true;
         }
         int expiriesNeeded =
-                Math.abs(nowMillis - lastExpiryMillis) >= delayMillis ? 1 : MANY_EXPIRIES;
+                isUrgent || Math.abs(nowMillis - lastExpiryMillis) >= intervalMillis
+                        ? 1
+                        : MANY_EXPIRIES;
         for (Waiting next : waiting.values()) {
-            if (next.dueMillis <= nowMillis
+            if ((isUrgent || next.dueMillis <= nowMillis)
                     && (nowMillis >= retryMillis || !held.containsKey(keyOf(next.order)))
                     && (next.order.expiry() == null || --expiriesNeeded == 0)) {
                 return true;
@@ -175,10 +187,13 @@ final class WaitingOrders {
     }
 
     /** Orders for a batch that begins now; none unless {@link #onDurable} was called for it. */
-    synchronized List<Erasure> nextBatch(long nowMillis) {
+    synchronized List<Erasure> nextBatch(long nowMillis, boolean isUrgent) {
         durable =
                 durable.stream()
-                        .filter(next -> next.order.expiry() == null || next.dueMillis <= nowMillis)
+                        .filter(next ->
+                                isUrgent
+                                        || next.order.expiry() == null
+                                        || next.dueMillis <= nowMillis)
                         .toList();
         return durable.stream().map(Waiting::order).toList();
     }
@@ -200,6 +215,9 @@ final class WaitingOrders {
         Set<Integer> stopped = new HashSet<>();
         Map<Integer, Long> numbers = new HashMap<>();
         for (Erasure order : all()) {
+            if (order.number() >= AHEAD_OF_LOG) {
+                continue;
+            }
             if (!ended.contains(keyOf(order))) {
                 stopped.add(order.partitionId());
             } else if (!stopped.contains(order.partitionId())) {

@@ -10,10 +10,10 @@ import io.sierra.storage.read.Watermark;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -24,11 +24,14 @@ final class HiddenEvents {
 
     private final BucketReader reader;
     private final Erasures orders;
-    private final Map<Integer, Watermark> watermarks;
 
+    /** Watermarks at the start of the request, by partition. */
+    private final Map<Integer, Long> ends = new HashMap<>();
+
+    /** Serves one request. Must be created before the rows of the request are read. */
     HiddenEvents(BucketReader reader, Map<Integer, Watermark> watermarks) {
         this.reader = reader;
-        this.watermarks = watermarks;
+        watermarks.forEach((partitionId, watermark) -> ends.put(partitionId, watermark.end()));
         this.orders = reader.erasures();
     }
 
@@ -44,11 +47,13 @@ final class HiddenEvents {
         if (!orders.mayExpire(id, stream.partitionId())) return stream.events();
         long end = stream.lastVersion() + 1;
         long[] first = {end};
-        // The row may be older than the log. A trim that follows a newer event must not apply to
-        // it.
-        long current = Objects.requireNonNull(watermarks.get(stream.partitionId())).end();
+        // Trims up to the row's last event apply, and none that follows an event which the row
+        // lacks.
         long watermark =
-                reader.lastWatermarkOf(stream.partitionId(), id, stream.lastVersion(), current);
+                Math.max(
+                        ends.getOrDefault(stream.partitionId(), 0L),
+                        reader.sequenceOf(stream.partitionId(), id, stream.lastVersion()) + 1);
+
         var _ =
                 reader.scanStream(
                         stream.partitionId(),

@@ -121,7 +121,12 @@ public final class Erasures {
     public boolean erase(FrameReader event) {
         return count > 0
                 && !erased.isEmpty()
-                && erased.concern(event, event.streamId(), Long.MAX_VALUE);
+                && erased.concern(
+                        event.streamId(),
+                        event.partitionId(),
+                        event.streamVersion(),
+                        event.partitionSequence(),
+                        Long.MAX_VALUE);
     }
 
     /** Whether one of them lets the event expire. */
@@ -145,7 +150,12 @@ public final class Erasures {
             return false;
         }
         StreamId stream = event.streamId();
-        if (trimmed.concern(event, stream, endNumber)) {
+        if (trimmed.concern(
+                stream,
+                event.partitionId(),
+                event.streamVersion(),
+                event.partitionSequence(),
+                endNumber)) {
             return true;
         }
         for (PrefixOrder order : prefixes.getOrDefault(event.partitionId(), Map.of()).values()) {

@@ -1,7 +1,6 @@
 package io.sierra.storage.erase;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.segment.FrameReader;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -110,10 +109,7 @@ final class ErasuresByStream {
     }
 
     /** Whether a tombstone with a number below {@code endNumber} covers this event. */
-    boolean concern(FrameReader event, StreamId stream, long endNumber) {
-        int partitionId = event.partitionId();
-        long version = event.streamVersion();
-        long sequence = event.partitionSequence();
+    boolean concern(StreamId stream, int partitionId, long version, long sequence, long endNumber) {
         Orders known = streams.getOrDefault(new Name(stream), Orders.NONE);
         for (int i = 0; i < known.listed.size(); i++) {
             Erasure tombstone = known.listed.get(i);

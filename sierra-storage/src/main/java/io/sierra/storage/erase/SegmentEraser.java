@@ -42,6 +42,12 @@ public final class SegmentEraser {
     /** Fewer zeros than this are not left out: each gap takes 8 bytes of the table. */
     private static final int LEAST_GAP_BYTES = 16;
 
+    /**
+     * Most bytes that a piece of a packed file takes besides its contents: padding, and two table
+     * entries.
+     */
+    private static final int PIECE_BYTES = 24;
+
     private static final int BATCH_BYTES = 256 << 10;
     private static final int HASH_FACTOR = 31;
 
@@ -240,6 +246,20 @@ public final class SegmentEraser {
             writer.finish(dataEnd + FrameEncoder.lengthOfEmpty());
             file.sync();
         }
+    }
+
+    /**
+     * Returns an upper bound for the length of the file that {@link #writePacked} would write.
+     * Closes the source.
+     */
+    public long packedBytes(DeviceFile source, long dataEnd) throws IOException {
+        long[] length = {0};
+        write(
+                source,
+                dataEnd,
+                /* nowNanos= */ 0,
+                (bytes, _) -> length[0] += bytes.remaining() + PIECE_BYTES);
+        return length[0] + 2 * SegmentHeader.LENGTH_BYTES;
     }
 
     /** Writes a new file with all of its zeros, of which the file system may leave some out. */

@@ -9,10 +9,10 @@ import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.Prefetch;
-import io.sierra.storage.internal.TombstoneIndex;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.read.internal.TombstoneIndex;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
@@ -275,19 +275,17 @@ public final class BucketReader {
     }
 
     /**
-     * Returns the latest watermark at which a version was the last one of its stream.
-     *
-     * @param current watermark of the partition, read before this call
+     * Returns the last sequence of the transaction that holds a version, or -1 if compaction has
+     * removed it.
      */
-    public long lastWatermarkOf(int partitionId, StreamId streamId, long version, long current)
-            throws IOException {
-        FoundEvent next = new FoundEvent();
-        if (lastVersionUpTo(StreamKey.of(streamId, partitionId), version + 1, next) <= version) {
-            return current;
+    public long sequenceOf(int partitionId, StreamId streamId, long version) throws IOException {
+        FoundEvent found = new FoundEvent();
+        if (lastVersionUpTo(StreamKey.of(streamId, partitionId), version, found) != version) {
+            return -1;
         }
         try (FrameCursor cursor = cursor()) {
-            FrameReader frame = cursor.moveToUnlessGone(next.location());
-            return frame == null ? current : Math.min(current, frame.firstSequence());
+            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            return frame == null || !frame.kind().hasEvents() ? -1 : frame.endSequence() - 1;
         }
     }
 

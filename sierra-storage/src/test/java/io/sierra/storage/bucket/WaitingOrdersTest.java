@@ -41,9 +41,9 @@ final class WaitingOrdersTest {
     }
 
     private List<Erasure> carryOut(long nowMillis) {
-        assertThat(waiting.hasDue(nowMillis)).isTrue();
+        assertThat(waiting.hasDue(nowMillis, HOUR, /* isUrgent= */ false)).isTrue();
         waiting.onDurable();
-        List<Erasure> batch = waiting.nextBatch(nowMillis);
+        List<Erasure> batch = waiting.nextBatch(nowMillis, /* isUrgent= */ false);
         waiting.onBegin(/* hasExpiries= */ true, nowMillis);
         waiting.onEnd(batch, Map.of(), nowMillis);
         return batch;
@@ -55,7 +55,7 @@ final class WaitingOrdersTest {
         Erasure later = trim(NOW - HOUR / 2);
         assertThat(carryOut(NOW)).hasSize(1);
 
-        assertThat(waiting.hasDue(NOW + HOUR - 1)).isFalse();
+        assertThat(waiting.hasDue(NOW + HOUR - 1, HOUR, /* isUrgent= */ false)).isFalse();
         assertThat(carryOut(NOW + HOUR)).containsExactly(later);
     }
 
@@ -78,7 +78,7 @@ final class WaitingOrdersTest {
     void batchThatTakesADelay_isLate_onceFurtherExpiriesAreDue() {
         trim(NOW - HOUR);
         waiting.onDurable();
-        List<Erasure> batch = waiting.nextBatch(NOW);
+        List<Erasure> batch = waiting.nextBatch(NOW, /* isUrgent= */ false);
         waiting.onBegin(/* hasExpiries= */ true, NOW);
         assertThat(waiting.isLate(NOW + 2 * HOUR)).isFalse();
 
@@ -94,7 +94,7 @@ final class WaitingOrdersTest {
     void expiryFromAClockThatWasAhead_waitsForOneDelay() {
         Erasure ahead = trim(NOW + 1_000 * HOUR);
 
-        assertThat(waiting.hasDue(NOW + HOUR - 1)).isFalse();
+        assertThat(waiting.hasDue(NOW + HOUR - 1, HOUR, /* isUrgent= */ false)).isFalse();
         assertThat(carryOut(NOW + HOUR)).containsExactly(ahead);
     }
 }

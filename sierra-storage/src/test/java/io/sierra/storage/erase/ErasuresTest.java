@@ -55,7 +55,9 @@ final class ErasuresTest {
                 int at = version;
                 for (int partition = 0; partition < 2; partition++) {
                     int id = partition;
-                    assertThat(erasures.concern(all.getLast().streamId(), id, at, at))
+                    assertThat(
+                                    erasures.concern(
+                                            all.getLast().streamId(), id, at, at, Long.MAX_VALUE))
                             .isEqualTo(all.stream().anyMatch(e -> e.concerns(id, at, at)));
                 }
             }

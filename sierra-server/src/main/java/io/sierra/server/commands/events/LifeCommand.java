@@ -56,11 +56,10 @@ public final class LifeCommand implements ServerCommand {
             EventReader reader = context.reader();
             long last = reader.streamVersion(streamId, key, context.watermark());
             long first = last < 0 ? -1 : reader.firstVersion(streamId, key, context.watermark());
-            // Last, as orders count whatever the watermark is: no end of a life passes for a loss.
-            long begins = last < 0 || first == 0 ? 0 : reader.lifeStart(streamId, key);
-            if (0 <= first && first < begins) {
-                first = reader.firstVersion(streamId, key, context.watermark());
-            }
+            long begins =
+                    last < 0 || first == 0
+                            ? 0
+                            : reader.lifeStart(streamId, key, context.watermark());
             out.mapHeader(4);
             out.bulk("begins");
             out.integer(begins);

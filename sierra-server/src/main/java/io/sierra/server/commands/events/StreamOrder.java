@@ -3,15 +3,11 @@ package io.sierra.server.commands.events;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
-import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.EventId;
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
@@ -24,6 +20,7 @@ import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.internal.StreamTrim;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -41,12 +38,6 @@ import org.jspecify.annotations.Nullable;
 public record StreamOrder(
         StreamId streamId, PartitionKey key, @Nullable EventId id, String eventName) {
     static final String NO_RIGHT = "NOPERM No permissions to access a key";
-
-    private static final List<StreamId> OWN_STREAMS =
-            List.of(Erasure.STREAM, StreamId.of("$users"));
-
-    /** Attempts to delete a stream between two of its appends. A flood must not prevent it. */
-    private static final int CHECKED_ATTEMPTS = 32;
 
     /** Makes the order; null if there is nothing to do. May wait. */
     public interface Maker {
@@ -106,9 +97,7 @@ public record StreamOrder(
 
     private void begin(Client client, Maker maker, BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
-        if (OWN_STREAMS.contains(streamId)
-                || OwnStreams.isOfRules(streamId, key)
-                || PendingStreams.contains(streamId)) {
+        if (StreamTrim.isReserved(streamId, key)) {
             throw Words.because("stream " + streamId + " is the server's own");
         }
         String user = client.access().userName();
@@ -139,45 +128,46 @@ public record StreamOrder(
 
     /** Stores the order, whatever the user's rights; null if there is nothing to do. Blocks. */
     public @Nullable Stored store(Node node, String user, Maker maker) throws IOException {
-        return store(node, user, maker, CHECKED_ATTEMPTS);
-    }
-
-    private @Nullable Stored store(Node node, String user, Maker maker, int checkedAttempts)
-            throws IOException {
         int partitionId = node.partitioning().partitionOf(key);
-        // The order would leave out acknowledged events that readers here do not see yet.
-        Failure unknownEnd = node.awaitLatestEnd(partitionId);
-        if (unknownEnd != null) {
-            throw new RefusedException(unknownEnd);
-        }
         EventReader reader = node.reader();
-        Stored earlier = id == null ? null : find(id, reader);
-        if (earlier != null) {
-            return earlier;
-        }
-        EraseOrder order = maker.make(reader, partitionId, reader.watermark(partitionId), user);
-        if (order == null) {
-            // The first attempt may have taken the events since the look above.
+        StreamTrim.Outcome outcome =
+                StreamTrim.append(
+                        () -> {
+                            // The tombstone would miss acknowledged events that readers here do not
+                            // see yet.
+                            Failure unknownEnd = node.awaitLatestEnd(partitionId);
+                            if (unknownEnd != null) {
+                                throw new RefusedException(unknownEnd);
+                            }
+                            boolean isRetry = id != null && find(id, reader) != null;
+                            return isRetry
+                                    ? null
+                                    : maker.make(
+                                            reader,
+                                            partitionId,
+                                            reader.watermark(partitionId),
+                                            user);
+                        },
+                        (tombstone, checks) ->
+                                BlockingAppend.to(
+                                        node,
+                                        new Command.AppendMany(
+                                                tombstone.partitionKey(),
+                                                List.of(tombstone.event()),
+                                                checks)));
+        if (outcome == null) {
             return id == null ? null : find(id, reader);
         }
-        List<StreamCheck> checks = checkedAttempts > 0 ? checksOf(order, partitionId) : List.of();
-        AppendResult result =
-                BlockingAppend.to(
-                        node,
-                        new Command.AppendMany(
-                                order.partitionKey(), List.of(order.event()), checks));
-        return switch (result) {
+        return switch (outcome.result()) {
             case AppendResult.Appended appended ->
                     new Stored(
-                            order.firstVersion(),
-                            order.lastVersion(),
+                            outcome.tombstone().firstVersion(),
+                            outcome.tombstone().lastVersion(),
                             appended.events().getFirst().id(),
                             partitionId,
                             appended.firstPartitionSequence());
-            case AppendResult.Refused(Failure.WrongExpectedVersion _) when !checks.isEmpty() ->
-                    store(node, user, maker, checkedAttempts - 1);
             case AppendResult.Refused(Failure failure) -> {
-                // The first attempt was under way at the look above, and has found other events.
+                // The client's first attempt was still in flight above, and has found other events.
                 Stored first =
                         failure instanceof Failure.EventIdConflict conflict
                                 ? find(conflict.id(), reader)
@@ -190,17 +180,8 @@ public record StreamOrder(
         };
     }
 
-    /**
-     * The condition of an order that ends a life: no event has come since it was made. That event
-     * would begin the next life, and its writer would go on with the state of the former one.
-     */
-    private List<StreamCheck> checksOf(EraseOrder order, int partitionId) {
-        Erasure parsed = Erasure.parse(partitionId, 0, 0, 0, order.event().payload());
-        if (parsed != null && parsed.endsLife()) {
-            ExpectedVersion last = ExpectedVersion.at(order.lastVersion());
-            return List.of(new StreamCheck(streamId, last, /* eventsBefore= */ 0));
-        }
-        return List.of();
+    StreamTrim trim() {
+        return new StreamTrim(streamId, key, id);
     }
 
     /** Finds the order that was stored with this id, for a client that repeats it. */

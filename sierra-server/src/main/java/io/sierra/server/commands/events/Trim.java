@@ -1,10 +1,7 @@
 package io.sierra.server.commands.events;
 
-import io.sierra.protocol.id.StreamId;
-import io.sierra.server.groups.PositionStreams;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiryOrders;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +21,7 @@ public record Trim(StreamOrder order, End end) implements StreamOrder.Maker {
     @Override
     public @Nullable EraseOrder make(
             EventReader reader, int partitionId, long watermark, String user) throws IOException {
-        StreamId streamId = order.streamId();
-        long positions = PositionStreams.lastPositions(reader, streamId, order.key(), watermark);
-        long before = Math.min(end.find(reader, order, watermark), positions);
-        return ExpiryOrders.trim(
-                reader, partitionId, streamId, order.key(), watermark, before, order.id(), user);
+        return order.trim()
+                .before(end.find(reader, order, watermark), reader, partitionId, watermark, user);
     }
 }

@@ -6,21 +6,23 @@ import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
-import io.sierra.server.groups.PositionStreams;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiryOrders;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * {@code ETRIM <stream_id> KEEP <n> | BEFORE <version> | ALL [PARTITION_KEY <uuid>] [EVENT_ID
  * <uuid>]}: takes the oldest events out of a stream for good.
  */
 public final class TrimCommand implements ServerCommand {
+    private static final Logger LOG = LoggerFactory.getLogger(TrimCommand.class);
+
     @Override
     public String insteadInTransaction() {
         return "";
@@ -34,7 +36,7 @@ public final class TrimCommand implements ServerCommand {
             end = Trim.End.keeping(words.takeNumber("number after KEEP"));
         } else if (words.takeKeyword("BEFORE")) {
             long version = words.takeNumber("version after BEFORE");
-            end = (_, _, _) -> version;
+            end = before(version);
         } else if (words.takeKeyword("ALL")) {
             end = null;
         } else {
@@ -46,29 +48,38 @@ public final class TrimCommand implements ServerCommand {
         return order.request(client, maker, order::write);
     }
 
+    /**
+     * Warns about a version beyond the end of the stream, which is usually a timestamp given by
+     * mistake.
+     */
+    private static Trim.End before(long version) {
+        return (reader, order, watermark) -> {
+            long next = reader.streamVersion(order.streamId(), order.key(), watermark) + 1;
+            if (version > next
+                    && reader.firstVersion(order.streamId(), order.key(), watermark) >= 0) {
+                LOG.warn(
+                        "ETRIM {} BEFORE {} removes all events: BEFORE takes a stream version, not"
+                                + " a timestamp, and the last version is {}",
+                        order.streamId(),
+                        version,
+                        next - 1);
+            }
+            return version;
+        };
+    }
+
     private record TrimAll(StreamOrder order, @Nullable Account account)
             implements StreamOrder.Maker {
         @Override
         public @Nullable EraseOrder make(
                 EventReader reader, int partitionId, long watermark, String user)
                 throws IOException {
-            StreamId streamId = order.streamId();
-            long positions =
-                    PositionStreams.lastPositions(reader, streamId, order.key(), watermark);
-            if (positions != Long.MAX_VALUE) {
-                throw Words.because(
-                        "event %d of stream %s%s; KEEP 1 trims those before it"
-                                .formatted(positions, streamId, PositionStreams.STAYS));
+            EraseOrder made;
+            try {
+                made = order.trim().all(reader, partitionId, watermark, user);
+            } catch (IllegalArgumentException e) {
+                throw Words.because(String.valueOf(e.getMessage()));
             }
-            EraseOrder made =
-                    ExpiryOrders.trimAll(
-                            reader,
-                            partitionId,
-                            streamId,
-                            order.key(),
-                            watermark,
-                            order.id(),
-                            user);
             if (made != null && account != null) {
                 Erasure parsed = Erasure.parse(partitionId, 0, 0, 0, made.event().payload());
                 for (Erasure ofStream : Objects.requireNonNull(parsed).byStream()) {

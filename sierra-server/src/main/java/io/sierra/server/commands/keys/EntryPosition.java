@@ -4,6 +4,7 @@ import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.connection.ReadContext;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * 0-0                      before everything
  * that of an entry         that entry
  * one more than such an id right behind that entry: clients count on like that
+ * that of a trimmed entry  that entry, if its time is not after the latest trimmed time
  * any other                before the first entry with a greater id: a checkpoint from elsewhere
  * </pre>
  */
@@ -88,7 +90,7 @@ public final class EntryPosition {
         if (id.equals(EntryId.MIN)) {
             return 0;
         }
-        return has(id) ? id.version() : after(id);
+        return has(id) || isTrimmed(id) ? id.version() : after(id);
     }
 
     /** As {@link #after}, but {@link #AHEAD} if entries to come may still be before the id. */
@@ -113,11 +115,22 @@ public final class EntryPosition {
         if (id.equals(EntryId.MIN)) {
             return 0;
         }
-        if (has(id)) {
+        if (has(id) || isTrimmed(id)) {
             return id.version() + 1;
         }
-        boolean isOneMore = id.version() > 0 && has(new EntryId(id.millis(), id.version() - 1));
-        return isOneMore ? id.version() : AHEAD;
+        EntryId previous = new EntryId(id.millis(), id.version() - 1);
+        return id.version() > 0 && (has(previous) || isTrimmed(previous)) ? id.version() : AHEAD;
+    }
+
+    /** Whether an id can be that of a trimmed entry, whose own time is no longer known. */
+    private boolean isTrimmed(EntryId id) throws IOException {
+        if (idOf(id.version()) != null
+                || id.version() > reader.streamVersion(streamId, key, watermark)) {
+            return false;
+        }
+        long latest = reader.trimHistory(streamId, key, watermark).latestMillis();
+        // Tombstones of 0.2.0 record no time. An id that is only a time has version 0.
+        return latest == TrimDetails.UNKNOWN ? id.version() > 0 : id.millis() <= latest;
     }
 
     /** Does a short part of a search; returns whether it has ended. */

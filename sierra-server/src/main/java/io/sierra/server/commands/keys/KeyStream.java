@@ -66,7 +66,7 @@ record KeyStream(StreamId id, PartitionKey key, long watermark, long lastVersion
             StreamId id, PartitionKey key, long lastVersion, ReadContext context)
             throws IOException {
         return context.node().features().contains(Features.EXPIRED)
-                && context.reader().lifeStart(id, key) > lastVersion;
+                && context.reader().lifeStart(id, key, context.watermark()) > lastVersion;
     }
 
     /** Number of its events. Versions may have gaps, which only the list of streams knows. */
@@ -78,16 +78,28 @@ record KeyStream(StreamId id, PartitionKey key, long watermark, long lastVersion
         try {
             for (ListedStream listed :
                     context.reader().listStreams(range, /* count= */ 1, ends).streams()) {
-                if (listed.streamId().equals(id)) {
+                if (listed.streamId().equals(id) && !isTrimmedSince(context)) {
                     return listed.events() - Math.max(0, listed.lastVersion() - lastVersion);
                 }
             }
-            return 0;
         } catch (ListIncompleteException _) {
-            // Right for nearly all streams, and the list may take hours.
-            long firstVersion = context.reader().firstVersion(id, key, watermark);
-            return firstVersion < 0 ? 0 : lastVersion - firstVersion + 1;
+            // The list may take hours.
         }
+        // Exact unless events were lost.
+        long firstVersion = context.reader().firstVersion(id, key, watermark);
+        return firstVersion < 0 ? 0 : lastVersion - firstVersion + 1;
+    }
+
+    /**
+     * Whether a trim above the watermark, which the list of streams may already reflect, has
+     * removed events.
+     */
+    private boolean isTrimmedSince(ReadContext context) throws IOException {
+        EventReader reader = context.reader();
+        long now = reader.watermark(context.node().partitioning().partitionOf(key));
+        return now != watermark
+                && context.node().features().contains(Features.EXPIRED)
+                && reader.firstVersion(id, key, now) != reader.firstVersion(id, key, watermark);
     }
 
     /** Looks at the first event in an order; returns whether there is one. */

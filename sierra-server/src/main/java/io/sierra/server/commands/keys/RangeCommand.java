@@ -7,6 +7,7 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 import io.sierra.server.text.UnsignedNumber;
 import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -28,21 +29,30 @@ public final class RangeCommand extends KeyCommand {
         boolean isBackwards = words.command().equals("xrevrange");
         Bound first = isBackwards ? to : from;
         Bound last = isBackwards ? from : to;
-        boolean isEmpty = last.lastVersion() < 0;
-        ScanRange range =
-                new ScanRange(
-                        isEmpty ? 1 : first.firstVersion(),
-                        isEmpty ? 0 : last.lastVersion(),
-                        isBackwards,
-                        new EventSelection(first.fromMillis(), last.toMillis()));
+        EventSelection times = new EventSelection(first.fromMillis(), last.toMillis());
         return new StreamRead(
                 streamId,
                 (stream, context, out) -> {
                     if (stream == null) {
                         out.arrayHeader(0);
-                    } else {
-                        stream.entries(range, count, context, out);
+                        return;
                     }
+                    EntryPosition positions =
+                            EntryPosition.inRead(
+                                    context, stream.id(), stream.key(), stream.watermark());
+                    long start =
+                            first.version() == Bound.NONE
+                                    ? 0
+                                    : first.place(positions, /* isAfter= */ first.isExclusive());
+                    long end =
+                            last.version() == Bound.NONE
+                                    ? Long.MAX_VALUE
+                                    : last.place(positions, /* isAfter= */ !last.isExclusive());
+                    ScanRange range =
+                            start < end
+                                    ? new ScanRange(start, end - 1, isBackwards, times)
+                                    : new ScanRange(1, 0, isBackwards, times);
+                    stream.entries(range, count, context, out);
                 });
     }
 
@@ -57,8 +67,9 @@ public final class RangeCommand extends KeyCommand {
     }
 
     /**
-     * An end of a range of entries. Times of events need not ascend, so an id with a version names
-     * an event by that alone, and an id without one means a time.
+     * An end of a range of entries. An id with a version is a position in the stream, see {@link
+     * EntryPosition}, except that {@code 0-<n>} always means version n. An id without a version
+     * selects entries by time.
      *
      * @param version {@link #NONE} if there is only a time
      * @param isExclusive whether the named event or time is not in the range
@@ -98,19 +109,13 @@ public final class RangeCommand extends KeyCommand {
             return text.getBytes(StandardCharsets.UTF_8);
         }
 
-        long firstVersion() {
-            if (version == NONE) {
-                return 0;
+        /** Returns the first version from this id on, or after this id. */
+        long place(EntryPosition positions, boolean isAfter) throws IOException {
+            if (millis == 0 || (millis == Long.MAX_VALUE && version == Long.MAX_VALUE)) {
+                return isAfter ? next(version) : version;
             }
-            return isExclusive ? next(version) : version;
-        }
-
-        /** Last version, inclusive; -1 if there is none. */
-        long lastVersion() {
-            if (version == NONE) {
-                return Long.MAX_VALUE;
-            }
-            return isExclusive ? version - 1 : version;
+            EntryId id = new EntryId(millis, version);
+            return isAfter ? positions.after(id) : positions.from(id);
         }
 
         long fromMillis() {

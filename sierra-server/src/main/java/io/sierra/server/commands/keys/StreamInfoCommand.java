@@ -14,6 +14,7 @@ import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.streams.StoredGroups;
 import io.sierra.server.streams.StreamGroups;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.LongRead;
@@ -145,20 +146,31 @@ public final class StreamInfoCommand extends KeyCommand {
         number("length", stream.length(context), out);
         number("radix-tree-keys", 1, out);
         number("radix-tree-nodes", 2, out);
-        id("last-generated-id", stream, KeyStream.NEWEST_FIRST, reader, out);
+        out.bulk("last-generated-id");
+        out.bulk(lastId(stream, reader));
         out.bulk("max-deleted-entry-id");
         out.bulk(NO_ID);
         number("entries-added", stream.lastVersion() + 1, out);
-        id("recorded-first-entry-id", stream, KeyStream.OLDEST_FIRST, reader, out);
+        String[] first = {NO_ID};
+        var _ =
+                stream.look(
+                        KeyStream.OLDEST_FIRST, reader, event -> first[0] = EntryReplies.id(event));
+        out.bulk("recorded-first-entry-id");
+        out.bulk(first[0]);
     }
 
-    private static void id(
-            String name, KeyStream stream, ScanRange order, EventReader reader, RespWriter out)
-            throws IOException {
+    /** The id of the last entry, also after a trim has removed that entry. */
+    private static String lastId(KeyStream stream, EventReader reader) throws IOException {
         String[] id = {NO_ID};
-        var _ = stream.look(order, reader, event -> id[0] = EntryReplies.id(event));
-        out.bulk(name);
-        out.bulk(id[0]);
+        if (!stream.look(KeyStream.NEWEST_FIRST, reader, event -> id[0] = EntryReplies.id(event))) {
+            long millis =
+                    reader.trimHistory(stream.id(), stream.key(), stream.watermark())
+                            .latestMillis();
+            return millis == TrimDetails.UNKNOWN || stream.lastVersion() < 0
+                    ? NO_ID
+                    : new EntryId(millis, stream.lastVersion()).toString();
+        }
+        return id[0];
     }
 
     private static void number(String name, long value, RespWriter out) {

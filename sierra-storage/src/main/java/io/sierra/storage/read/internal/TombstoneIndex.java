@@ -1,10 +1,11 @@
-package io.sierra.storage.internal;
+package io.sierra.storage.read.internal;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameReader;

@@ -1,0 +1,5 @@
+/** Finds and creates tombstones. These classes are not public API and may change in any release. */
+@NullMarked
+package io.sierra.storage.read.internal;
+
+import org.jspecify.annotations.NullMarked;

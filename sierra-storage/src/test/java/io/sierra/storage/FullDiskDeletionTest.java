@@ -1,0 +1,180 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Deleting events frees a full disk. The clock stands still, so no compaction delay ever passes.
+ */
+final class FullDiskDeletionTest {
+    private static final long MIB = 1 << 20;
+    private static final long RESERVE = 32 * MIB;
+    private static final StreamId LOG = StreamId.of("log");
+    private static final StreamId KEPT = StreamId.of("客户");
+
+    private final MemoryDevice disk = new MemoryDevice();
+    private SteppedBackground background = new SteppedBackground(2);
+    private long segmentBytes;
+    private long nowMillis = 1_700_000_000_000L;
+    private EventStore store;
+
+    private void open(long segmentSizeBytes) throws IOException {
+        segmentBytes = segmentSizeBytes;
+        background = new SteppedBackground(2);
+        store =
+                EventStore.open(
+                        new FaultyDevice(disk),
+                        StoreOptions.defaults()
+                                .withPartitioning(1, 1)
+                                .withSegmentSizeBytes(segmentBytes),
+                        SegmentLengths.DEFAULT,
+                        background,
+                        () -> Instant.ofEpochMilli(nowMillis),
+                        /* seed= */ 1);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        store.close();
+    }
+
+    private boolean append(StreamId stream, int bytes) {
+        var _ = background.settle(1_000);
+        byte[] payload = new byte[bytes];
+        Arrays.fill(payload, (byte) 'x');
+        AppendResult result =
+                store.append(
+                        new NewEvent(
+                                stream,
+                                NewEvents.utf8("Line"),
+                                null,
+                                ExpectedVersion.any(),
+                                NewEvent.NOW,
+                                payload,
+                                new byte[0]));
+        if (result instanceof AppendResult.Refused(Failure failure)) {
+            assertThat(failure).isInstanceOf(Failure.DiskFull.class);
+        }
+        return result instanceof AppendResult.Appended;
+    }
+
+    private void fill(StreamId stream) {
+        for (int bytes : new int[] {50_000, 0}) {
+            boolean hasRoom = true;
+            while (hasRoom) hasRoom = append(stream, bytes);
+        }
+    }
+
+    /** Lets a few seconds of background work happen. */
+    private void work() throws IOException {
+        for (int second = 0; second < 5; second++) {
+            nowMillis += 1_000;
+            store.bucket(0).requireInPlace();
+            assertThat(background.settle(5_000)).isTrue();
+        }
+    }
+
+    @ParameterizedTest(name = "segments of {0} bytes, restart: {1}")
+    @CsvSource({"131072, false", "131072, true", "268435456, false", "268435456, true"})
+    void trim_isAccepted_andAppendsResume(long segmentSizeBytes, boolean restarts)
+            throws IOException {
+        disk.setUsableBytes(RESERVE + 5 * MIB);
+        open(segmentSizeBytes);
+        append(KEPT, 10);
+        fill(LOG);
+        if (restarts) {
+            store.close();
+            open(segmentBytes);
+            fill(LOG); // closing has returned the unused part of the open segment
+        }
+
+        assertThat(store.trimAll(LOG)).isPositive();
+        assertThat(append(KEPT, 0)).as("appends leave the reserve alone").isFalse();
+        work();
+
+        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        assertThat(append(KEPT, 50_000)).isTrue();
+        assertThat(store.streamVersion(KEPT)).isEqualTo(1);
+        SimulatedBackups.requireWhole(disk.copy());
+    }
+
+    @Test
+    void tombstones_fillSegmentsOfTheirOwn() throws IOException {
+        disk.setUsableBytes(RESERVE + 3 * MIB);
+        open(StoreOptions.MIN_SEGMENT_BYTES);
+        for (int i = 0; i < 700; i++) {
+            append(LOG, 0);
+        }
+        fill(KEPT);
+
+        for (int before = 1; before <= 700; before++) {
+            var _ = background.settle(1_000);
+            assertThat(store.trim(LOG, before)).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void segmentWithFewestSurvivors_makesRoomForTheOthers() throws IOException {
+        open(4 * MIB);
+        append(LOG, 10);
+        for (int i = 0; i < 80; i++) {
+            append(KEPT, 50_000);
+        }
+        for (int i = 0; i < 200; i++) {
+            append(LOG, 50_000);
+        }
+        disk.setUsableBytes(3 * MIB);
+
+        store.trimAll(LOG);
+        work();
+
+        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        assertThat(disk.usableBytes()).isGreaterThan(10 * MIB);
+    }
+
+    @ParameterizedTest(name = "operator frees space: {0}")
+    @ValueSource(booleans = {true, false})
+    void ifNoSegmentFits_statusSaysHowMuchToFree(boolean freesSpace) throws IOException {
+        open(StoreOptions.defaults().segmentSizeBytes());
+        append(LOG, 10);
+        for (int i = 0; i < 120; i++) {
+            append(KEPT, 50_000);
+        }
+        disk.setUsableBytes(3 * MIB);
+        store.trimAll(LOG);
+        work();
+
+        Matcher problem =
+                Pattern.compile("disk full: free (\\d+) bytes.*")
+                        .matcher(String.valueOf(store.eraseStatus(null).problem()));
+        assertThat(problem.matches()).as("%s", store.eraseStatus(null)).isTrue();
+        if (freesSpace) {
+            disk.setUsableBytes(disk.usableBytes() + Long.parseLong(problem.group(1)) + 4_096);
+        } else {
+            store.trim(KEPT, 110);
+        }
+        work();
+
+        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        SimulatedBackups.requireWhole(disk.copy());
+    }
+}
