@@ -77,7 +77,7 @@ final class TrimScenario implements AutoCloseable {
             startLoad();
             pause();
             if (round == (run.rounds() + 1) / 2) {
-                backUpUnderLoad();
+                backUp();
             }
             List<ClusterNode> victims =
                     random.nextInt(4) == 0
@@ -176,23 +176,6 @@ final class TrimScenario implements AutoCloseable {
             }
         }
         run.count("checks", 1);
-    }
-
-    /**
-     * A slow machine may write segments again faster than it copies them; the backup says so then.
-     */
-    private void backUpUnderLoad() throws IOException, InterruptedException {
-        try {
-            backUp();
-        } catch (IOException e) {
-            if (!String.valueOf(e.getMessage()).contains("raise erase.delay_ms")) {
-                throw e;
-            }
-            run.say("the backup is made at rest: segments were written again too fast for it");
-            stopLoad();
-            backUp();
-            startLoad();
-        }
     }
 
     private void backUp() throws IOException, InterruptedException {

@@ -5,7 +5,9 @@ import io.sierra.protocol.reply.ErrorCode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -31,6 +33,10 @@ final class TrimmingWriter {
     private static final class Known {
         final String name;
         final List<UUID> ids = new ArrayList<>();
+
+        /** Every value that {@link #first} has had. */
+        final NavigableSet<Integer> firsts = new TreeSet<>(List.of(0));
+
         int first;
         int lifeStart;
 
@@ -111,6 +117,7 @@ final class TrimmingWriter {
                 stream.first,
                 count - 1);
         stream.first = Math.max(stream.first, before);
+        stream.firsts.add(stream.first);
         trims++;
     }
 
@@ -164,7 +171,7 @@ final class TrimmingWriter {
                     stream.lifeStart,
                     life);
             List<StoredEvent> events = scan(server, stream.name);
-            int first = Math.min(stream.first, count);
+            int first = isComplete ? stream.first : firstAfterRestore(stream, count, events);
             Violation.unless(
                     events.stream()
                                     .map(StoredEvent::id)
@@ -177,6 +184,15 @@ final class TrimmingWriter {
                     count - 1,
                     events.stream().map(StoredEvent::streamVersion).toList());
         }
+    }
+
+    /** A restore skips the later trims that kept none of its {@code count} events. */
+    private static int firstAfterRestore(Known stream, int count, List<StoredEvent> events) {
+        // A trim that left exactly nothing may have come before the backup or after it.
+        boolean isEmptied = events.isEmpty() && stream.firsts.contains(count);
+        return isEmptied || stream.lifeStart >= count
+                ? count
+                : stream.firsts.headSet(count).getLast();
     }
 
     private List<StoredEvent> scan(Connection server, String stream) throws IOException {
