@@ -72,26 +72,8 @@ public record BucketFiles(
      * @param previousDataEnd end of the frames in the segment before; 0 if there is none
      * @param carriedBytes length of the frames that are written next, after the checkpoint
      * @param spare file that is used for it, if it is ready
+     * @param reserve provides the space on a full disk; null if the reserve must not be used
      */
-    SegmentWriter create(
-            SegmentId segment,
-            long previousDataEnd,
-            Collection<Checkpoint.Position> positions,
-            long carriedBytes,
-            SpareSegment spare,
-            ByteBuffer batch)
-            throws IOException {
-        return create(
-                segment,
-                previousDataEnd,
-                positions,
-                carriedBytes,
-                spare,
-                batch,
-                /* reserve= */ null);
-    }
-
-    /** The same; on a full disk the segment is taken from {@code reserve} unless that is null. */
     SegmentWriter create(
             SegmentId segment,
             long previousDataEnd,

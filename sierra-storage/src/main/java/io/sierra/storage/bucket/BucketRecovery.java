@@ -121,7 +121,13 @@ public final class BucketRecovery {
             SegmentWriter writer =
                     last < 0
                             ? files.create(
-                                    segment, 0, List.of(), /* carriedBytes= */ 0, spare, batch)
+                                    segment,
+                                    0,
+                                    List.of(),
+                                    /* carriedBytes= */ 0,
+                                    spare,
+                                    batch,
+                                    /* reserve= */ null)
                             : files.resume(segment, recovery.recover(lastSegment), batch);
             OpenIndex openIndex = recovery.index();
             long notedEnd = recovery.isEndNoted() ? writer.writtenEnd() : 0;

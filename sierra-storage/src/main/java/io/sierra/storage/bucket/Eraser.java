@@ -68,7 +68,11 @@ final class Eraser implements AutoCloseable {
      * Number of segments from which expiries alone end an open segment at most once a day. Segments
      * are never removed.
      */
-    static final int MANY_SEGMENTS = 2_000;
+    private static final int MANY_SEGMENTS = 2_000;
+
+    /** Free space below which a segment cannot grow without using the reserve. */
+    private static final long MIN_FREE_BYTES =
+            SegmentAllocator.RESERVED_BYTES + SegmentAllocator.STEP_BYTES;
 
     /**
      * Pending tombstones from which retention policies pause when half of the reserve is used up.
@@ -287,14 +291,12 @@ final class Eraser implements AutoCloseable {
     }
 
     private boolean isDiskFull() {
-        return usableBytes < SegmentAllocator.RESERVED_BYTES + SegmentAllocator.STEP_BYTES;
+        return usableBytes < MIN_FREE_BYTES;
     }
 
     /** Free space with which any segment can be compacted without touching the reserve. */
     private long ampleBytes() {
-        return SegmentAllocator.RESERVED_BYTES
-                + SegmentAllocator.STEP_BYTES
-                + files.segmentSizeBytes();
+        return MIN_FREE_BYTES + files.segmentSizeBytes();
     }
 
     /** Whether retention policies should issue no more tombstones for now. */
@@ -385,8 +387,8 @@ final class Eraser implements AutoCloseable {
         }
         Integer unsealed = batch.segments().ceiling(sealed);
         if (missingBytes > 0 && waiting.all().size() > batch.size()) {
-            underWay =
-                    null; // starts again with the newer tombstones, which may leave fewer survivors
+            // Start again with the newer tombstones, which may leave fewer survivors.
+            underWay = null;
             waiting.onEnd(List.of(), Map.of(), files.clock().millis());
         } else if (unsealed != null) {
             segmentToEnd = unsealed;

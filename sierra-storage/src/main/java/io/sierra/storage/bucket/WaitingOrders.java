@@ -142,7 +142,7 @@ final class WaitingOrders {
     }
 
     /**
-     * Whether a batch is under way, or should begin.
+     * Whether a batch is in progress, or should begin.
      *
      * @param intervalMillis time between two batches of expiries; at least the delay
      * @param isUrgent whether all tombstones are due, because their disk space is needed

@@ -9,6 +9,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.read.internal.TombstoneIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -260,20 +261,28 @@ public final class StoreReader implements EventReader {
     @Override
     public long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
-        int partitionId = partitioning.partitionOf(partitionKey);
-        return unlessDamageIsFound(
-                partitionId,
-                () -> {
-                    BucketReader bucket = buckets.of(partitionId);
-                    try (FrameCursor cursor = bucket.cursor()) {
-                        return bucket.tombstones()
-                                .generationStart(cursor, partitionId, streamId, watermark);
-                    }
-                });
+        return lookUp(TombstoneIndex::generationStart, streamId, partitionKey, watermark);
     }
 
     @Override
     public TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        return lookUp(TombstoneIndex::history, streamId, partitionKey, watermark);
+    }
+
+    /** A query about the tombstones of one stream. */
+    private interface TombstoneQuery<T> {
+        T run(
+                TombstoneIndex index,
+                FrameCursor cursor,
+                int partitionId,
+                StreamId streamId,
+                long watermark)
+                throws IOException;
+    }
+
+    private <T> T lookUp(
+            TombstoneQuery<T> query, StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         return unlessDamageIsFound(
@@ -281,8 +290,8 @@ public final class StoreReader implements EventReader {
                 () -> {
                     BucketReader bucket = buckets.of(partitionId);
                     try (FrameCursor cursor = bucket.cursor()) {
-                        return bucket.tombstones()
-                                .history(cursor, partitionId, streamId, watermark);
+                        return query.run(
+                                bucket.tombstones(), cursor, partitionId, streamId, watermark);
                     }
                 });
     }

@@ -1,7 +1,6 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.SnapshotStreams;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,7 +27,7 @@ final class ObsoleteSnapshots {
         for (RespValue element : events) {
             RespValue.Dictionary event = element.asDictionary();
             String stream = event.text("stream_id");
-            if (stream.endsWith(Expiry.SNAPSHOTS_SUFFIX) && !stream.startsWith("$")) {
+            if (StreamRef.namesSnapshots(stream)) {
                 UUID key = UUID.fromString(event.text("partition_key"));
                 StreamRef base = new StreamRef(stream, key).base();
                 SnapshotStreams.Header header = SnapshotStreams.headerOf(event.bytes("metadata"));

@@ -2,7 +2,6 @@ package io.sierra.server.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.SnapshotStreams;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,10 +22,7 @@ record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
 
     /** Returns null for a line of any other stream. */
     static @Nullable SnapshotLine of(EventLine line) {
-        StreamRef base =
-                line.stream().endsWith(Expiry.SNAPSHOTS_SUFFIX) && !line.stream().startsWith("$")
-                        ? StreamRef.of(line).base()
-                        : null;
+        StreamRef base = StreamRef.namesSnapshots(line.stream()) ? StreamRef.of(line).base() : null;
         return base == null ? null : new SnapshotLine(line, base, versionIn(line.metadata()));
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.SnapshotStreams;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -32,6 +33,11 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
                         .collect(Collectors.joining());
         int more = streams.size() - MAX_LISTED;
         return more > 0 ? "%s%n  and %,d more".formatted(names, more) : names;
+    }
+
+    /** Whether a name is that of an application's snapshot stream. */
+    static boolean namesSnapshots(String name) {
+        return name.endsWith(Expiry.SNAPSHOTS_SUFFIX) && !name.startsWith("$");
     }
 
     /** The stream whose snapshots this stream holds; null if it is not a snapshot stream. */
