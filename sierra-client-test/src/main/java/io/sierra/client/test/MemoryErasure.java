@@ -42,6 +42,7 @@ record MemoryErasure(String stream, long firstVersion, long lastVersion, MemoryE
      * @param events that go, maybe none
      * @param endVersion behind them
      * @param watermark of the partition
+     * @param fields result of {@link #trimFields}
      */
     static byte[] trimPayload(
             String stream,
@@ -49,8 +50,7 @@ record MemoryErasure(String stream, long firstVersion, long lastVersion, MemoryE
             List<MemoryEvent> events,
             long endVersion,
             long watermark,
-            boolean isAll,
-            boolean hasSnapshots) {
+            String fields) {
         return text(
                 stream,
                 key,
@@ -58,7 +58,20 @@ record MemoryErasure(String stream, long firstVersion, long lastVersion, MemoryE
                 endVersion - 1,
                 events.isEmpty() ? watermark : events.get(0).sequence(),
                 events.isEmpty() ? watermark - 1 : events.get(events.size() - 1).sequence(),
-                ",\"all\":" + isAll + (hasSnapshots ? ",\"snapshots_end\":" + watermark : ""));
+                fields);
+    }
+
+    /** The fields that only a trim has, in the server's order. A negative number is omitted. */
+    static String trimFields(boolean isAll, long snapshotsEnd, long latestMillis, long previous) {
+        return ",\"all\":"
+                + isAll
+                + optional("snapshots_end", snapshotsEnd)
+                + optional("latest_time", latestMillis)
+                + optional("previous", previous);
+    }
+
+    private static String optional(String name, long value) {
+        return value < 0 ? "" : ",\"" + name + "\":" + value;
     }
 
     private static byte[] text(

@@ -10,6 +10,8 @@ final class MemoryLog {
     private final NavigableMap<Long, MemoryEvent> events = new TreeMap<>();
     private long end;
     private long lifeStart;
+    private long latestRemovedMillis = -1;
+    private long lastTrim = -1;
 
     /** Number of the next event. */
     long end() {
@@ -23,6 +25,21 @@ final class MemoryLog {
 
     void endLife() {
         lifeStart = end;
+    }
+
+    /** Latest timestamp among the events that trims of this stream have removed, or -1. */
+    long latestRemovedMillis() {
+        return latestRemovedMillis;
+    }
+
+    /** Version in {@code $erased} of the stream's newest trim, or -1. */
+    long lastTrim() {
+        return lastTrim;
+    }
+
+    void onTrim(long number, long latestMillis) {
+        lastTrim = number;
+        latestRemovedMillis = latestMillis;
     }
 
     /** Adds or replaces an event. */

@@ -327,10 +327,16 @@ class MemoryStore {
         }
         canExpire = true;
         long watermark = partitions.get(partitionOf(key)).end();
-        byte[] payload =
-                MemoryErasure.trimPayload(
-                        stream, key, events, end, watermark, isAll, !snapshots.isEmpty());
+        long latestMillis =
+                events.stream()
+                        .mapToLong(MemoryEvent::timestampMillis)
+                        .reduce(log.latestRemovedMillis(), Math::max);
+        String fields =
+                MemoryErasure.trimFields(
+                        isAll, snapshots.isEmpty() ? -1 : watermark, latestMillis, log.lastTrim());
+        byte[] payload = MemoryErasure.trimPayload(stream, key, events, end, watermark, fields);
         MemoryEvent order = storeOrder(key, id, MemoryErasure.TRIM_NAME, payload);
+        log.onTrim(order.version(), latestMillis);
         return note(new MemoryErasure(stream, end - events.size(), end - 1, order));
     }
 

@@ -84,6 +84,10 @@ class TrimmingTest {
         return orders.append(STREAM, ExpectedVersion.any(), Collections.nCopies(events, PLACED));
     }
 
+    private long newestMillis() {
+        return raw.read(STREAM).backwards().iterator().next().time().toEpochMilli();
+    }
+
     private Trimmed delete() {
         return client.trimAll(STREAM, new CommandId(UUID.randomUUID()));
     }
@@ -326,6 +330,7 @@ class TrimmingTest {
     @Test
     void follow_passesOver_andTellsOfOrdersByTheirOwnName() throws InterruptedException {
         append(3);
+        long latest = newestMillis();
         delete();
         BlockingQueue<Recorded<RawEvent>> events = new LinkedBlockingQueue<>();
         BlockingQueue<Recorded<RawEvent>> given = new LinkedBlockingQueue<>();
@@ -343,8 +348,28 @@ class TrimmingTest {
             assertThat(new String(order.payload(), UTF_8))
                     .startsWith("{\"stream\":\"{größe}\"")
                     .endsWith(
-                            "\"first_version\":0,\"last_version\":2,\"first_sequence\":0,\"last_sequence\":2,\"all\":true,\"user\":\"default\"}");
+                            "\"first_version\":0,\"last_version\":2,\"first_sequence\":0,\"last_sequence\":2,\"all\":true,\"latest_time\":%d,\"user\":\"default\"}"
+                                    .formatted(latest));
         }
+    }
+
+    @Test
+    void tombstoneOfAnEmptiedStream_keepsTheLatestTime_andNamesItsPredecessor()
+            throws InterruptedException {
+        append(3);
+        long latest = newestMillis();
+        client.trim(STREAM, 0);
+        delete();
+        BlockingQueue<Recorded<RawEvent>> tombstones = new LinkedBlockingQueue<>();
+
+        try (var _ = raw.follow().streamsWithPrefix("$erased").start(tombstones::add)) {
+            RealCluster.await("both tombstones arrive", () -> tombstones.size() == 2);
+        }
+
+        assertThat(new String(List.copyOf(tombstones).get(1).event().payload(), UTF_8))
+                .endsWith(
+                        "\"all\":true,\"latest_time\":%d,\"previous\":0,\"user\":\"default\"}"
+                                .formatted(latest));
     }
 
     @Test
