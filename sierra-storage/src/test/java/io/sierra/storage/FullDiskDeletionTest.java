@@ -14,8 +14,10 @@ import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,7 +37,11 @@ final class FullDiskDeletionTest {
     private SteppedBackground background = new SteppedBackground(2);
     private long segmentBytes;
     private long nowMillis = 1_700_000_000_000L;
-    private EventStore store;
+    private @Nullable EventStore store;
+
+    private EventStore store() {
+        return Objects.requireNonNull(store);
+    }
 
     private void open(long segmentSizeBytes) throws IOException {
         segmentBytes = segmentSizeBytes;
@@ -54,7 +60,7 @@ final class FullDiskDeletionTest {
 
     @AfterEach
     void close() throws IOException {
-        store.close();
+        store().close();
     }
 
     private boolean append(StreamId stream, int bytes) {
@@ -62,15 +68,15 @@ final class FullDiskDeletionTest {
         byte[] payload = new byte[bytes];
         Arrays.fill(payload, (byte) 'x');
         AppendResult result =
-                store.append(
-                        new NewEvent(
-                                stream,
-                                NewEvents.utf8("Line"),
-                                null,
-                                ExpectedVersion.any(),
-                                NewEvent.NOW,
-                                payload,
-                                new byte[0]));
+                store().append(
+                                new NewEvent(
+                                        stream,
+                                        NewEvents.utf8("Line"),
+                                        null,
+                                        ExpectedVersion.any(),
+                                        NewEvent.NOW,
+                                        payload,
+                                        new byte[0]));
         if (result instanceof AppendResult.Refused(Failure failure)) {
             assertThat(failure).isInstanceOf(Failure.DiskFull.class);
         }
@@ -88,7 +94,7 @@ final class FullDiskDeletionTest {
     private void work() throws IOException {
         for (int second = 0; second < 5; second++) {
             nowMillis += 1_000;
-            store.bucket(0).requireInPlace();
+            store().bucket(0).requireInPlace();
             assertThat(background.settle(5_000)).isTrue();
         }
     }
@@ -102,18 +108,18 @@ final class FullDiskDeletionTest {
         append(KEPT, 10);
         fill(LOG);
         if (restarts) {
-            store.close();
+            store().close();
             open(segmentBytes);
             fill(LOG); // closing has returned the unused part of the open segment
         }
 
-        assertThat(store.trimAll(LOG)).isPositive();
+        assertThat(store().trimAll(LOG)).isPositive();
         assertThat(append(KEPT, 0)).as("appends leave the reserve alone").isFalse();
         work();
 
-        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        assertThat(store().eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
         assertThat(append(KEPT, 50_000)).isTrue();
-        assertThat(store.streamVersion(KEPT)).isEqualTo(1);
+        assertThat(store().streamVersion(KEPT)).isEqualTo(1);
         SimulatedBackups.requireWhole(disk.copy());
     }
 
@@ -128,7 +134,7 @@ final class FullDiskDeletionTest {
 
         for (int before = 1; before <= 700; before++) {
             var _ = background.settle(1_000);
-            assertThat(store.trim(LOG, before)).isEqualTo(1);
+            assertThat(store().trim(LOG, before)).isEqualTo(1);
         }
     }
 
@@ -144,10 +150,10 @@ final class FullDiskDeletionTest {
         }
         disk.setUsableBytes(3 * MIB);
 
-        store.trimAll(LOG);
+        store().trimAll(LOG);
         work();
 
-        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        assertThat(store().eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
         assertThat(disk.usableBytes()).isGreaterThan(10 * MIB);
     }
 
@@ -160,21 +166,21 @@ final class FullDiskDeletionTest {
             append(KEPT, 50_000);
         }
         disk.setUsableBytes(3 * MIB);
-        store.trimAll(LOG);
+        store().trimAll(LOG);
         work();
 
         Matcher problem =
                 Pattern.compile("disk full: free (\\d+) bytes.*")
-                        .matcher(String.valueOf(store.eraseStatus(null).problem()));
-        assertThat(problem.matches()).as("%s", store.eraseStatus(null)).isTrue();
+                        .matcher(String.valueOf(store().eraseStatus(null).problem()));
+        assertThat(problem.matches()).as("%s", store().eraseStatus(null)).isTrue();
         if (freesSpace) {
             disk.setUsableBytes(disk.usableBytes() + Long.parseLong(problem.group(1)) + 4_096);
         } else {
-            store.trim(KEPT, 110);
+            store().trim(KEPT, 110);
         }
         work();
 
-        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        assertThat(store().eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
         SimulatedBackups.requireWhole(disk.copy());
     }
 }
