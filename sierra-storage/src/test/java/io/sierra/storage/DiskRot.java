@@ -122,9 +122,6 @@ final class DiskRot {
         }
         boolean isEntry = frame.kind().hasEvents();
         Set<Integer> concerned = new HashSet<>();
-        if (frame.kind() == FrameKind.GONE) {
-            concerned.add(frame.partitionId());
-        }
         // An older index may lead to a filler.
         if (frame.kind() == FrameKind.CHECKPOINT || frame.kind() == FrameKind.FILLER) {
             concerned.addAll(partitionsOf(segment));
@@ -133,6 +130,11 @@ final class DiskRot {
             withoutTornTail(frames).stream()
                     .filter(later -> later.start() > frame.start() && later.kind().isLogEntry())
                     .forEach(later -> concerned.remove(later.partitionId()));
+        }
+        // The frame accounts for log indexes of its partition. Without it the log has a gap, even
+        // if later entries of the partition are intact.
+        if (frame.kind() == FrameKind.GONE) {
+            concerned.add(frame.partitionId());
         }
         String what = (inHeader ? "header" : "body") + " of " + frame;
         Set<Integer> rotten = isEntry ? Set.of(frame.partitionId()) : Set.of();
