@@ -177,12 +177,13 @@ final class FieldLessonsTest {
             try (StoreOnDisk disk = new StoreOnDisk(1);
                     ExecutorService bucketThread = Executors.newSingleThreadExecutor()) {
                 disk.append(0, "told");
-                Pause sync = disk.faults().pauseNext(Operation.SYNC);
-                Future<?> batch = bucketThread.submit(() -> appendOverARollOver(disk));
-                sync.awaitReached();
-                assertThat(disk.payloads(0)).containsExactly("told");
-                assertThat(batch.isDone()).isFalse();
-                sync.release();
+                Future<?> batch;
+                try (Pause sync = disk.faults().pauseNext(Operation.SYNC)) {
+                    batch = bucketThread.submit(() -> appendOverARollOver(disk));
+                    sync.awaitReached();
+                    assertThat(disk.payloads(0)).containsExactly("told");
+                    assertThat(batch.isDone()).isFalse();
+                }
                 batch.get();
                 assertThat(disk.bucket().status().segments()).isEqualTo(2);
                 assertThat(disk.payloads(0)).hasSize(9);

@@ -308,10 +308,10 @@ final class LoadingTest {
         store().close();
 
         device = new FaultyDevice(disk.copy());
-        Pause pause = device.faults().pauseNext(Operation.CREATE);
-        running = EventStore.open(device, AT_ONCE.withMaxRebuildBytesAtOpen(planned - 1));
-        assertThat(state()).isInstanceOf(Bucket.Loading.class);
-        pause.release();
+        try (Pause _ = device.faults().pauseNext(Operation.CREATE)) {
+            running = EventStore.open(device, AT_ONCE.withMaxRebuildBytesAtOpen(planned - 1));
+            assertThat(state()).isInstanceOf(Bucket.Loading.class);
+        }
     }
 
     @Test

@@ -155,12 +155,13 @@ final class WriteFaultsTest {
         try (StoreOnDisk disk = new StoreOnDisk(1);
                 ExecutorService writer = Executors.newSingleThreadExecutor()) {
             disk.append(0, "first");
-            Pause pause = disk.faults().pauseNext(Operation.SYNC);
-            Future<AppendResult> result = writer.submit(() -> disk.tryAppend(0, "second"));
-            pause.awaitReached();
-            assertThat(disk.payloads(0)).containsExactly("first");
-            assertThat(result.isDone()).isFalse();
-            pause.release();
+            Future<AppendResult> result;
+            try (Pause pause = disk.faults().pauseNext(Operation.SYNC)) {
+                result = writer.submit(() -> disk.tryAppend(0, "second"));
+                pause.awaitReached();
+                assertThat(disk.payloads(0)).containsExactly("first");
+                assertThat(result.isDone()).isFalse();
+            }
             assertThat(result.get()).isInstanceOf(AppendResult.Appended.class);
             assertThat(disk.payloads(0)).containsExactly("first", "second");
         }

@@ -29,12 +29,12 @@ final class SpareSegmentPreparationTest {
         device.createDirectories(SegmentId.bucketDirectory(0));
         try (ExecutorService background = Executors.newSingleThreadExecutor();
                 SpareSegment spare = new SpareSegment(device, 0, SIZE_BYTES, background)) {
-            Pause sync = device.faults().pauseNext(Operation.SYNC);
-            prepareAll(spare);
-            sync.awaitReached();
-            assertThat(spare.giveTo(TARGET)).isZero();
-            spare.retry();
-            sync.release();
+            try (Pause sync = device.faults().pauseNext(Operation.SYNC)) {
+                prepareAll(spare);
+                sync.awaitReached();
+                assertThat(spare.giveTo(TARGET)).isZero();
+                spare.retry();
+            }
             while (!spare.isReady()) {
                 Polling.pause();
             }

@@ -89,8 +89,8 @@ class FaultyDeviceTest extends DeviceContract {
     @Test
     void pauseNext_holdsOneSyncWhileWritesGoOn() throws Exception {
         DeviceFile file = device.create("a");
-        Pause pause = faults.pauseNext(Operation.SYNC);
-        try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+        try (ExecutorService thread = Executors.newSingleThreadExecutor();
+                Pause pause = faults.pauseNext(Operation.SYNC)) {
             Future<?> sync =
                     thread.submit(() -> {
                         file.sync();

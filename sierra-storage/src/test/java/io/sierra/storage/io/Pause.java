@@ -4,8 +4,11 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.CountDownLatch;
 
-/** An operation that waits before it begins; made by {@link Faults#pauseNext}. */
-public final class Pause {
+/**
+ * Blocks an operation before it begins; see {@link Faults#pauseNext}. Closing releases the
+ * operation, so that a failed test does not wait for the blocked thread forever.
+ */
+public final class Pause implements AutoCloseable {
     private final CountDownLatch reached = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
 
@@ -19,6 +22,11 @@ public final class Pause {
     /** Lets the operation go on; also before it was reached. */
     public void release() {
         released.countDown();
+    }
+
+    @Override
+    public void close() {
+        release();
     }
 
     void await() throws IOException {
