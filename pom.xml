@@ -103,6 +103,8 @@
     <tests.system.excluded>true</tests.system.excluded>
     <!-- Hundreds of tests log in. The system tier hashes passwords at the production cost. -->
     <tests.passwordIterations>1000</tests.passwordIterations>
+    <!-- If true, tests rewrite the generated pages of the manual instead of comparing them. -->
+    <sierra.docs.update>false</sierra.docs.update>
     <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. -->
     <tests.forks>1</tests.forks>
     <!-- Set by the profile coverage. -->
@@ -421,6 +423,7 @@
             <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
             <sierra.fullScale>${tests.fullScale}</sierra.fullScale>
             <sierra.passwordIterations>${tests.passwordIterations}</sierra.passwordIterations>
+            <sierra.docs.update>${sierra.docs.update}</sierra.docs.update>
           </systemPropertyVariables>
         </configuration>
         <executions>
