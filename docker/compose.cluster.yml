@@ -1,15 +1,15 @@
-# Three nodes that are one store: docker compose -f docker/compose.cluster.yml up --build
-# Clients connect to any of 127.0.0.1:9090, 9091 and 9092. `docker compose -f docker/compose.cluster.yml exec
-# node-0 sierradb cluster status` tells how the cluster is.
+# A three-node cluster: docker compose -f docker/compose.cluster.yml up --build
+# Clients connect to 127.0.0.1 on port 9090, 9091 or 9092. To check the cluster, run
+# `docker compose -f docker/compose.cluster.yml exec node-0 sierradb cluster status`.
 #
-# The network belongs to these containers alone, so what the nodes say to each other needs no keys
-# (docs/cluster.md has what other machines need).
+# The network is private to these containers, so the nodes need no cluster keys.
+# For a cluster on several machines, see docs/operate/cluster.md.
 
 x-node: &node
   image: sierradb
   pull_policy: never
   restart: unless-stopped
-  # A node hands over what it leads, connections get five seconds to end; then everything is synced.
+  # On shutdown a node transfers leadership, gives connections five seconds to close, and syncs its data.
   stop_grace_period: 30s
 
 x-cluster: &cluster
@@ -20,7 +20,7 @@ x-cluster: &cluster
 services:
   node-0:
     <<: *node
-    # Only this one builds the image: Docker refuses one name from several builds.
+    # Only this service builds the image, because Docker rejects several builds with the same name.
     build:
       context: ..
       dockerfile: docker/Dockerfile

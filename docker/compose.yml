@@ -1,4 +1,4 @@
-# One node: docker compose -f docker/compose.yml up --build
+# A single node: docker compose -f docker/compose.yml up --build
 services:
   sierradb:
     image: sierradb
@@ -10,7 +10,7 @@ services:
     volumes:
       - sierradb-data:/app/data
     restart: unless-stopped
-    # Connections get five seconds to end; then everything is synced.
+    # On shutdown the server gives connections five seconds to close, and syncs its data.
     stop_grace_period: 30s
 
 volumes:

@@ -1,4 +1,4 @@
-# Each event is on a majority of three nodes, so one may be away at a time.
+# A three-node cluster keeps its quorum with one node unavailable.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

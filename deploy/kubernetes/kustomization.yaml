@@ -1,4 +1,4 @@
-# Three nodes in a namespace of your choice: see README.md, which makes the two files of the secret.
+# A three-node cluster for any namespace. README.md shows how to create the two files of the secret.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

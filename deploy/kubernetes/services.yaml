@@ -1,4 +1,4 @@
-# Where clients connect: any node answers every command.
+# The service for clients. Every node accepts every command.
 apiVersion: v1
 kind: Service
 metadata:
@@ -9,7 +9,8 @@ spec:
   ports:
     - {name: resp, port: 9090, targetPort: resp}
 ---
-# By this one the nodes find each other, and that before they are ready: the cluster begins when all are there.
+# Headless service for node discovery. It includes pods that are not ready, because a new cluster
+# becomes ready only after all nodes have found each other.
 apiVersion: v1
 kind: Service
 metadata:

@@ -6,9 +6,9 @@ metadata:
 spec:
   serviceName: sierradb-nodes
   replicas: 3
-  # All at once: the cluster begins when all nodes are there.
+  # Start all pods together, because a new cluster forms only when all nodes are up.
   podManagementPolicy: Parallel
-  # One by one, and each has to be ready for so long before the next one is replaced.
+  # Update one pod at a time. Each must be ready for minReadySeconds before the next is replaced.
   updateStrategy: {type: RollingUpdate}
   minReadySeconds: 30
   selector:
@@ -17,7 +17,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: sierradb}
     spec:
-      # More than preStop and a stop take: leaderships are handed over, everything is synced, open segments get their indexes.
+      # Must cover preStop and the shutdown, which transfers leadership, syncs data and indexes open segments.
       terminationGracePeriodSeconds: 180
       enableServiceLinks: false
       automountServiceAccountToken: false
@@ -25,11 +25,11 @@ spec:
         runAsNonRoot: true
         runAsUser: 999
         runAsGroup: 999
-        # The volumes belong to this group, so that the server may write there.
+        # This group owns the volumes, so that the server can write to them.
         fsGroup: 999
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      # A machine, and a zone if there are several, must not take two copies of an event with it.
+      # Spread the replicas across machines, and across zones if possible.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -43,14 +43,14 @@ spec:
             matchLabels: {app.kubernetes.io/name: sierradb}
       containers:
         - name: sierradb
-          image: sierradb:latest # yours, see docker/README.md
+          image: sierradb:latest # Replace with your image. See docker/README.md.
           imagePullPolicy: IfNotPresent
           ports:
             - {name: resp, containerPort: 9090}
             - {name: cluster, containerPort: 7000}
             - {name: admin, containerPort: 19090}
           env:
-            # The ordinal of the pod (Kubernetes 1.28 and later set this label).
+            # The pod ordinal. Kubernetes 1.28 and later set this label.
             - name: SIERRA_NODE_INDEX
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
@@ -58,7 +58,7 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
             - {name: SIERRA_NODE_COUNT, value: "3"}
-            # Another one after each start of the pod: the others look the names up again.
+            # The pod IP changes when the pod is replaced. The other nodes then resolve its name again.
             - {name: SIERRA_NETWORK_CLUSTER_ADDRESS, value: "$(POD_IP):7000"}
             - name: SIERRA_NETWORK_PEERS
               value: "sierradb-0.sierradb-nodes:7000,sierradb-1.sierradb-nodes:7000,sierradb-2.sierradb-nodes:7000"
@@ -69,12 +69,12 @@ spec:
             - {name: SIERRA_NETWORK_ADMIN_ADDRESS, value: "0.0.0.0:19090"}
             - {name: SIERRA_LOG_FORMAT, value: json}
             - {name: SIERRA_HEAP, value: 1g}
-          # An update goes on when the others can do without this node, or after a minute. Clients are sent here
-          # for another moment after a pod begins to end.
+          # Wait up to a minute until the cluster can tolerate this restart. The sleep covers clients that
+          # are still routed to the terminating pod.
           lifecycle:
             preStop:
               exec: {command: [sh, -c, "sierradb cluster status --wait=60; sleep 5"]}
-          # Whoever starts after a crash reads the newest segments first.
+          # Allow time for crash recovery, which reads the newest segments.
           startupProbe:
             httpGet: {path: /health/live, port: admin}
             periodSeconds: 2
@@ -88,7 +88,7 @@ spec:
             httpGet: {path: /health/ready, port: admin}
             periodSeconds: 5
             timeoutSeconds: 3
-          # Beside the heap the server needs room for buffers, and its files are best read from the page cache.
+          # Leave memory beyond the heap for network buffers and the page cache.
           resources:
             requests: {cpu: "1", memory: 2Gi}
             limits: {memory: 4Gi}
@@ -109,7 +109,7 @@ spec:
               - {key: cluster.keys, path: cluster.keys}
         - name: tmp
           emptyDir: {}
-  # The data stays when the StatefulSet goes, and each node finds its own again.
+  # Keep the volumes when the StatefulSet is deleted or scaled down. Each pod reattaches its own volume.
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   volumeClaimTemplates:
     - metadata:

@@ -1,4 +1,4 @@
-# An example for Prometheus: the nodes of a cluster, whose network.admin_address it reaches.
+# Example configuration for a three-node cluster. Each target is the network.admin_address of a node.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -3,7 +3,7 @@ rule_files: [sierradb.rules.yml]
 evaluation_interval: 1m
 
 tests:
-  - name: a healthy cluster is left alone
+  - name: a healthy cluster fires no alerts
     interval: 1m
     input_series:
       - {series: 'up{job="sierradb", instance="a"}', values: "1x90"}
@@ -30,7 +30,7 @@ tests:
       - {eval_time: 80m, alertname: SierraDBDiskFillsUp}
       - {eval_time: 80m, alertname: SierraDBDiskGone}
 
-  - name: a clock is an hour wrong, and appends wait
+  - name: a clock is an hour wrong, and appends are slow
     interval: 1m
     input_series:
       - {series: 'sierradb_cluster_clock_ahead_seconds{job="sierradb", instance="a", node="0"}', values: "0x30"}
@@ -45,15 +45,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb}
             exp_annotations:
-              summary: "clocks of the nodes differ by 1h 0m 0s"
-              description: "Events get wrong times. `sierradb cluster status` names the node; see why its machine does not set its clock by the network."
+              summary: "Node clocks differ by 1h 0m 0s"
+              description: "Events get wrong timestamps. Run `sierradb cluster status` to find the node, and check its time synchronization (NTP)."
       - eval_time: 20m
         alertname: SierraDBSlowAppends
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, instance: a}
             exp_annotations:
-              summary: "one of 100 appends at a takes 1.9s or longer"
-              description: "Look at the syncs of all nodes, at the network between them, and at SLOWLOG."
+              summary: "The p99 append latency on a is 1.9s"
+              description: "Check the fsync latency of all nodes, the network between them, and SLOWLOG."
 
   - name: a node dies, and a disk fills up
     interval: 1m
@@ -69,22 +69,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: sierradb, instance: b}
             exp_annotations:
-              summary: "b does not answer"
-              description: "Clients of this node have to connect to another one. Its log says why it has stopped."
+              summary: "b is down"
+              description: "Clients of this node must connect to another node. Check its log for the cause."
       - eval_time: 20m
         alertname: SierraDBNodeMissing
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, node: "1"}
             exp_annotations:
-              summary: "node 1 is not heard by all others"
-              description: "Of three copies one may be lost. Bring the node back before another one goes. If it runs, `sierradb cluster status` says what does not fit."
+              summary: "Node 1 is unreachable from at least one other node"
+              description: "Three replicas tolerate only one failure, so bring the node back soon. If it is running, `sierradb cluster status` shows why it cannot join."
       - eval_time: 30m
         alertname: SierraDBDiskFillsUp
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, instance: a}
             exp_annotations:
-              summary: "the disk of a is nearly full, or will be within a day"
-              description: "Appends are refused when about 32 MB are left. Nothing is lost, and they go on when there is room."
+              summary: "The disk of a is nearly full, or will be full within a day"
+              description: "The server rejects appends when about 32 MB are left. No data is lost, and appends resume when you free space."
 
   - name: a disk is unmounted
     interval: 1m
@@ -100,10 +100,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: sierradb, instance: b}
             exp_annotations:
-              summary: "the data directory of b is gone"
-              description: "It was deleted or unmounted, and no appends are taken. Bring it back before the server is started again."
+              summary: "The data directory of b is missing"
+              description: "The directory was deleted or unmounted, and the server rejects appends. Bring the directory back before you restart the server."
 
-  - name: a disk is set back to an old copy
+  - name: a disk is rolled back to an old copy
     interval: 1m
     input_series:
       - {series: 'sierradb_cluster_conflict_first_sequence{job="sierradb", instance="b", partition="14"}', values: "2x10"}
@@ -113,10 +113,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: sierradb, instance: b, partition: "14"}
             exp_annotations:
-              summary: "only b has the events of partition 14 from 2 on"
-              description: "A disk was set back to an old copy. See An old copy of a disk in docs/damage.md."
+              summary: "Only b has the events of partition 14 from sequence 2"
+              description: "A disk was rolled back to an old copy. See docs/operate/data-loss.md."
 
-  - name: one node was backed up, and then no more
+  - name: backups of a node stop
     interval: 1m
     input_series:
       - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", instance="a"}', values: "3600x1700"}
@@ -129,8 +129,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb}
             exp_annotations:
-              summary: "the last good backup is 1d 3h 0m 0s old"
-              description: "Backups do not run, fail, or find damage. Run `sierradb backup` by hand and read what it says."
+              summary: "The last successful backup is 1d 3h 0m 0s old"
+              description: "Backups are not running, are failing, or have found corruption. Run `sierradb backup` manually and check its output."
 
   - name: there has never been a backup
     interval: 1m
@@ -144,10 +144,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb}
             exp_annotations:
-              summary: "no node knows of a backup"
-              description: "See Backups in docs/operations.md."
+              summary: "No node has recorded a backup"
+              description: "Schedule backups. See docs/operate/backup.md."
 
-  - name: erasures wait as long as they should, and then longer
+  - name: erasures become blocked and late
     interval: 1m
     input_series:
       - {series: 'sierradb_erasures_waiting{job="sierradb", instance="a"}', values: "3x200"}
@@ -162,15 +162,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, instance: a}
             exp_annotations:
-              summary: "3 erasures wait for a, which cannot go on with them"
-              description: "What was erased is still in its files. EERASED says why in waits_for."
+              summary: "3 erasures are blocked on a"
+              description: "The erased data is still in the files of this node. The field waits_for of EERASED gives the reason."
       - eval_time: 140m
         alertname: SierraDBErasuresLate
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, instance: a}
             exp_annotations:
-              summary: "3 erasures wait for a, an hour longer than erase.delay_ms"
-              description: "What was erased is still in its files. EERASED tells how many segments are left."
+              summary: "3 erasures are pending on a, and the oldest is over an hour late"
+              description: "The erased data is still in the files of this node. EERASED shows how many segments await compaction."
 
   - name: a clock has jumped
     interval: 1m
@@ -183,10 +183,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, instance: a}
             exp_annotations:
-              summary: "the clock of a has jumped by more than a day, or the node was off for so long"
-              description: "Rules by days wait, and the disk fills. Check the clock, then: ERETAIN CLOCK with the date of today."
+              summary: "The clock of a jumped by more than a day, or the node was down that long"
+              description: "Time-based retention is paused, so the disk may fill up. Check the clock, then run ERETAIN CLOCK with the current UTC date."
 
-  - name: the archive is away
+  - name: cold storage is unavailable
     interval: 1m
     input_series:
       - {series: 'sierradb_archive_failing{job="sierradb", instance="a"}', values: "0x10 1x30"}
@@ -197,10 +197,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, instance: a}
             exp_annotations:
-              summary: "the archive of a is away, hangs or takes no more"
-              description: "Old events may not be readable, and the disk fills. INFO persistence says why in archive_last_error."
+              summary: "The cold storage of a is failing"
+              description: "Old events may be unreadable, and the local disk may fill up. Check archive_last_error in INFO persistence."
 
-  - name: a group has set streams aside
+  - name: a group has parked streams
     interval: 1m
     input_series:
       - {series: 'sierradb_group_set_aside_streams{job="sierradb", instance="a", group="mails"}', values: "0x4 2x5"}
@@ -211,10 +211,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, group: mails}
             exp_annotations:
-              summary: "the group mails has set 2 streams aside"
-              description: "ESUBS GROUPS names the events that its members have ended with. Correct the workers, then: EGROUP mails RETRY."
+              summary: "Consumer group mails has parked 2 streams"
+              description: "ESUBS GROUPS lists the poison messages. Fix the consumers, then run EGROUP mails RETRY."
 
-  - name: one group keeps up with a busy store, and one has no workers
+  - name: one group keeps up with a busy store, and one has no members
     interval: 1m
     input_series:
       - {series: 'sierradb_events_total{job="sierradb", instance="a"}', values: "0+60000x40"}
@@ -228,15 +228,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, group: mails}
             exp_annotations:
-              summary: "the group mails is 900000 events behind"
-              description: "That is more than came in five minutes. Its members are too slow or too few; ESUBS GROUPS lists them."
+              summary: "Consumer group mails lags by 900000 events"
+              description: "The lag exceeds five minutes of appends. The members are too slow or too few. ESUBS GROUPS lists them."
       - eval_time: 30m
         alertname: SierraDBGroupWithoutMembers
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, group: mails}
             exp_annotations:
-              summary: "nobody works for the group mails"
-              description: "Start its workers. If it is not needed any more: EGROUP mails DELETE."
+              summary: "Consumer group mails has no members"
+              description: "Start its consumers. If you no longer need the group, run EGROUP mails DELETE."
 
   - name: members hang, time out and cannot read
     interval: 1m
@@ -251,20 +251,20 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, group: mails, member: m-1}
             exp_annotations:
-              summary: "m-1 of the group mails has acknowledged nothing for 10m 0s"
-              description: "It keeps its events, as it is alone or still sends commands. Restart it."
+              summary: "Member m-1 of consumer group mails has acknowledged nothing for 10m 0s"
+              description: "The member keeps its events because it is the only member or still sends commands. Restart it."
       - eval_time: 9m
         alertname: SierraDBGroupMemberTimedOut
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, group: mails, member: m-2}
             exp_annotations:
-              summary: "m-2 of the group mails was silent and has lost its events"
-              description: "Other members do them. It hangs, or its work takes longer than group.member_timeout_ms and it sends no PING."
+              summary: "Member m-2 of consumer group mails timed out"
+              description: "Its events were reassigned to other members. The member is stalled, or works for longer than group.member_timeout_ms without sending PING."
       - {eval_time: 70m, alertname: SierraDBGroupMemberTimedOut}
       - eval_time: 9m
         alertname: SierraDBGroupPartitionsUnreadable
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, group: mails}
             exp_annotations:
-              summary: "no member of the group mails can read 1 of its partitions"
-              description: "Their events wait. ESUBS GROUPS names the partitions, and the log of the member's node says why."
+              summary: "Consumer group mails cannot read 1 of its partitions"
+              description: "Events in these partitions are not delivered. ESUBS GROUPS lists the partitions. Check the logs of the nodes that the members use."

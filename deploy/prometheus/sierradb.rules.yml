@@ -1,5 +1,5 @@
-# When to wake somebody up for SierraDB. docs/operations.md says what the numbers mean and what to do.
-# `promtool test rules sierradb.rules.test.yml` tries them.
+# Prometheus alerting rules for SierraDB. See docs/operate/monitoring.md.
+# Test them with `promtool test rules sierradb.rules.test.yml`.
 groups:
   - name: sierradb
     rules:
@@ -8,38 +8,38 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "Clients of this node have to connect to another one. Its log says why it has stopped."
+          summary: "{{ $labels.instance }} is down"
+          description: "Clients of this node must connect to another node. Check its log for the cause."
 
       - alert: SierraDBNoLeader
         expr: max by (job) (sierradb_cluster_partitions_without_leader) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} partitions take no appends"
-          description: "They have no leader. `sierradb cluster status` names them and the nodes that they need."
+          summary: "{{ $value }} partitions have no leader"
+          description: "These partitions reject appends. Run `sierradb cluster status` to list them and the nodes that they need."
 
       - alert: SierraDBNotWritable
         expr: sierradb_bucket_writable == 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "bucket {{ $labels.bucket }} of {{ $labels.instance }} takes no appends"
-          description: "The reason is in its line of INFO persistence: a full disk, a failed one, or indexes that are being rebuilt."
+          summary: "Bucket {{ $labels.bucket }} on {{ $labels.instance }} rejects appends"
+          description: "The disk is full or has failed, or indexes are being rebuilt. The bucket line in INFO persistence gives the reason."
 
       - alert: SierraDBPartitionsFailed
         expr: sierradb_partitions{state="failed"} > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.instance }} are out of service"
-          description: "Stored events do not verify. INFO partitions names file and offset; see docs/damage.md."
+          summary: "{{ $value }} partitions on {{ $labels.instance }} are offline"
+          description: "Stored events are corrupt. INFO partitions gives the file and offset. See docs/operate/corruption.md."
 
       - alert: SierraDBDamageFound
         expr: sierradb_scrub_findings_total > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} damages on the disk of {{ $labels.instance }}"
-          description: "INFO persistence has the last one in scrub_last_finding. The disk is not to be trusted."
+          summary: "The scrub found {{ $value }} corruptions on {{ $labels.instance }}"
+          description: "The disk may be failing. Check scrub_last_finding in INFO persistence, and see docs/operate/corruption.md."
 
       - alert: SierraDBDiskFillsUp
         expr: >-
@@ -49,62 +49,62 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "the disk of {{ $labels.instance }} is nearly full, or will be within a day"
-          description: "Appends are refused when about 32 MB are left. Nothing is lost, and they go on when there is room."
+          summary: "The disk of {{ $labels.instance }} is nearly full, or will be full within a day"
+          description: "The server rejects appends when about 32 MB are left. No data is lost, and appends resume when you free space."
 
       - alert: SierraDBDiskGone
         expr: up{job="sierradb"} == 1 unless on (job, instance) sierradb_disk_free_bytes
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "the data directory of {{ $labels.instance }} is gone"
-          description: "It was deleted or unmounted, and no appends are taken. Bring it back before the server is started again."
+          summary: "The data directory of {{ $labels.instance }} is missing"
+          description: "The directory was deleted or unmounted, and the server rejects appends. Bring the directory back before you restart the server."
 
       - alert: SierraDBNodeMissing
         expr: min by (job, node) (sierradb_cluster_node_up) == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "node {{ $labels.node }} is not heard by all others"
-          description: "Of three copies one may be lost. Bring the node back before another one goes. If it runs, `sierradb cluster status` says what does not fit."
+          summary: "Node {{ $labels.node }} is unreachable from at least one other node"
+          description: "Three replicas tolerate only one failure, so bring the node back soon. If it is running, `sierradb cluster status` shows why it cannot join."
 
       - alert: SierraDBConflict
         expr: sierradb_cluster_conflict_first_sequence
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "only {{ $labels.instance }} has the events of partition {{ $labels.partition }} from {{ $value }} on"
-          description: "A disk was set back to an old copy. See An old copy of a disk in docs/damage.md."
+          summary: "Only {{ $labels.instance }} has the events of partition {{ $labels.partition }} from sequence {{ $value }}"
+          description: "A disk was rolled back to an old copy. See docs/operate/data-loss.md."
 
       - alert: SierraDBFewCopies
         expr: max by (job) (sierradb_cluster_partitions_with_few_copies) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} partitions have fewer copies than they should"
-          description: "`sierradb cluster status` names them."
+          summary: "{{ $value }} partitions are under-replicated"
+          description: "Run `sierradb cluster status` to list them."
 
       - alert: SierraDBLag
         expr: min_over_time(sierradb_cluster_lag_entries[10m]) > 10000
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is {{ $value }} entries behind"
-          description: "It copies more slowly than others append, or cannot write."
+          summary: "{{ $labels.instance }} has a replication lag of {{ $value }} entries"
+          description: "The node replicates more slowly than events are appended, or cannot write to its disk."
 
       - alert: SierraDBLeadersChange
         expr: increase(sierradb_cluster_leader_changes_total[1h]) > 10 * sum without (state) (sierradb_partitions)
         labels: {severity: warning}
         annotations:
-          summary: "leaders of the cluster keep changing"
-          description: "{{ $labels.instance }} has seen {{ $value }} changes within an hour. Look at the network between the nodes, and at pauses."
+          summary: "Partition leaders change frequently"
+          description: "{{ $labels.instance }} saw {{ $value }} leader changes in the last hour. Check the network between the nodes and garbage collection pauses."
 
       - alert: SierraDBClocks
         expr: max by (job) (abs(sierradb_cluster_clock_ahead_seconds)) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "clocks of the nodes differ by {{ $value | humanizeDuration }}"
-          description: "Events get wrong times. `sierradb cluster status` names the node; see why its machine does not set its clock by the network."
+          summary: "Node clocks differ by {{ $value | humanizeDuration }}"
+          description: "Events get wrong timestamps. Run `sierradb cluster status` to find the node, and check its time synchronization (NTP)."
 
       - alert: SierraDBSlowAppends
         expr: >-
@@ -113,39 +113,39 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "one of 100 appends at {{ $labels.instance }} takes {{ $value | humanizeDuration }} or longer"
-          description: "Look at the syncs of all nodes, at the network between them, and at SLOWLOG."
+          summary: "The p99 append latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          description: "Check the fsync latency of all nodes, the network between them, and SLOWLOG."
 
       - alert: SierraDBSlowSyncs
         expr: histogram_quantile(0.99, rate(sierradb_sync_duration_seconds_bucket[5m])) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "syncs of {{ $labels.instance }} take {{ $value | humanizeDuration }}"
-          description: "Appends wait for them. See Files in docs/operations.md for what holds a disk up."
+          summary: "The p99 fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          description: "Every append waits for fsync. See docs/operate/capacity.md for causes of a slow disk."
 
       - alert: SierraDBOverloaded
         expr: sum by (job, instance) (rate(sierradb_error_replies_total{code="MAILBOXFULL"}[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses commands because too many wait"
-          description: "More comes than the disk takes."
+          summary: "{{ $labels.instance }} is overloaded and rejects commands with MAILBOXFULL"
+          description: "Commands arrive faster than the disk can handle them."
 
       - alert: SierraDBConnectionsRefused
         expr: increase(sierradb_connections_refused_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} turns clients away"
-          description: "limits.max_connections is reached."
+          summary: "{{ $labels.instance }} rejects new connections"
+          description: "The server has reached limits.max_connections."
 
       - alert: SierraDBClientMemory
         expr: sierradb_client_memory_bytes / sierradb_client_memory_limit_bytes > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "limits.memory_bytes of {{ $labels.instance }} is nearly used up"
-          description: "Then connections are closed that ask for more. CLIENT LIST shows who does not read."
+          summary: "Clients of {{ $labels.instance }} use over 90% of limits.memory_bytes"
+          description: "At the limit, the server closes connections that need more memory. CLIENT LIST shows clients that do not read their replies."
 
       - alert: SierraDBIndexes
         expr: sierradb_index_failing == 1
@@ -153,66 +153,66 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot write its indexes"
-          description: "index_last_error in INFO persistence says why. Starts take longer without them."
+          description: "Missing indexes slow down startup. Check index_last_error in INFO persistence."
 
       - alert: SierraDBMergesLag
         expr: sierradb_index_merges_lag == 1
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} merges its indexes more slowly than it makes them"
-          description: "Appends and reads get slower. The disk is too slow for the load, or full."
+          summary: "Index merges on {{ $labels.instance }} are falling behind"
+          description: "Appends and reads slow down. The disk is full or too slow for the load."
 
-      # A backup is known to the node that it was made of.
+      # Only the node that was backed up records the time of the backup.
       - alert: SierraDBBackupOld
         expr: time() - (max by (job) (sierradb_last_backup_timestamp_seconds) > 0) > 26 * 3600
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "the last good backup is {{ $value | humanizeDuration }} old"
-          description: "Backups do not run, fail, or find damage. Run `sierradb backup` by hand and read what it says."
+          summary: "The last successful backup is {{ $value | humanizeDuration }} old"
+          description: "Backups are not running, are failing, or have found corruption. Run `sierradb backup` manually and check its output."
 
       - alert: SierraDBNoBackup
         expr: max by (job) (sierradb_last_backup_timestamp_seconds) == 0
         for: 26h
         labels: {severity: warning}
         annotations:
-          summary: "no node knows of a backup"
-          description: "See Backups in docs/operations.md."
+          summary: "No node has recorded a backup"
+          description: "Schedule backups. See docs/operate/backup.md."
 
       - alert: SierraDBErasuresLate
         expr: sierradb_erasures_waiting and sierradb_erasures_oldest_age_seconds > sierradb_erase_delay_seconds + 3600
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} erasures wait for {{ $labels.instance }}, an hour longer than erase.delay_ms"
-          description: "What was erased is still in its files. EERASED tells how many segments are left."
+          summary: "{{ $value }} erasures are pending on {{ $labels.instance }}, and the oldest is over an hour late"
+          description: "The erased data is still in the files of this node. EERASED shows how many segments await compaction."
 
       - alert: SierraDBErasuresBlocked
         expr: sierradb_erasures_waiting and sierradb_erasures_blocked == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} erasures wait for {{ $labels.instance }}, which cannot go on with them"
-          description: "What was erased is still in its files. EERASED says why in waits_for."
+          summary: "{{ $value }} erasures are blocked on {{ $labels.instance }}"
+          description: "The erased data is still in the files of this node. The field waits_for of EERASED gives the reason."
 
-      # No "for": the server already waits 45 seconds before it reports an archive that hangs.
+      # No "for": the server already waits 45 seconds before it reports hung cold storage.
       - alert: SierraDBArchiveFailing
         expr: sierradb_archive_failing == 1
         labels: {severity: warning}
         annotations:
-          summary: "the archive of {{ $labels.instance }} is away, hangs or takes no more"
-          description: "Old events may not be readable, and the disk fills. INFO persistence says why in archive_last_error."
+          summary: "The cold storage of {{ $labels.instance }} is failing"
+          description: "Old events may be unreadable, and the local disk may fill up. Check archive_last_error in INFO persistence."
 
       - alert: SierraDBClockInDoubt
         expr: sierradb_retention_clock_in_doubt == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "the clock of {{ $labels.instance }} has jumped by more than a day, or the node was off for so long"
-          description: "Rules by days wait, and the disk fills. Check the clock, then: ERETAIN CLOCK with the date of today."
+          summary: "The clock of {{ $labels.instance }} jumped by more than a day, or the node was down that long"
+          description: "Time-based retention is paused, so the disk may fill up. Check the clock, then run ERETAIN CLOCK with the current UTC date."
 
-      # A group that is well lags by what comes in five seconds, and by up to 1000 events that each member has left out.
+      # A healthy group lags by five seconds of appends, plus up to 1000 filtered events per member.
       - alert: SierraDBGroupBehind
         expr: >-
           max by (job, group) (sierradb_group_lag_events) > 1000 * (10 + max by (job, group) (sierradb_group_members))
@@ -221,73 +221,73 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "the group {{ $labels.group }} is {{ $value }} events behind"
-          description: "That is more than came in five minutes. Its members are too slow or too few; ESUBS GROUPS lists them."
+          summary: "Consumer group {{ $labels.group }} lags by {{ $value }} events"
+          description: "The lag exceeds five minutes of appends. The members are too slow or too few. ESUBS GROUPS lists them."
 
       - alert: SierraDBGroupWithoutMembers
         expr: max by (job, group) (sierradb_group_members) == 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "nobody works for the group {{ $labels.group }}"
-          description: "Start its workers. If it is not needed any more: EGROUP {{ $labels.group }} DELETE."
+          summary: "Consumer group {{ $labels.group }} has no members"
+          description: "Start its consumers. If you no longer need the group, run EGROUP {{ $labels.group }} DELETE."
 
       - alert: SierraDBGroupMemberHangs
         expr: max by (job, group, member) (sierradb_group_member_hang_seconds)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.member }} of the group {{ $labels.group }} has acknowledged nothing for {{ $value | humanizeDuration }}"
-          description: "It keeps its events, as it is alone or still sends commands. Restart it."
+          summary: "Member {{ $labels.member }} of consumer group {{ $labels.group }} has acknowledged nothing for {{ $value | humanizeDuration }}"
+          description: "The member keeps its events because it is the only member or still sends commands. Restart it."
 
       - alert: SierraDBGroupMemberTimedOut
         expr: time() - max by (job, group, member) (sierradb_group_member_timeout_timestamp_seconds) < 3600
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.member }} of the group {{ $labels.group }} was silent and has lost its events"
-          description: "Other members do them. It hangs, or its work takes longer than group.member_timeout_ms and it sends no PING."
+          summary: "Member {{ $labels.member }} of consumer group {{ $labels.group }} timed out"
+          description: "Its events were reassigned to other members. The member is stalled, or works for longer than group.member_timeout_ms without sending PING."
 
       - alert: SierraDBGroupStreamsSetAside
         expr: max by (job, group) (sierradb_group_set_aside_streams) > 0
         labels: {severity: warning}
         annotations:
-          summary: "the group {{ $labels.group }} has set {{ $value }} streams aside"
-          description: "ESUBS GROUPS names the events that its members have ended with. Correct the workers, then: EGROUP {{ $labels.group }} RETRY."
+          summary: "Consumer group {{ $labels.group }} has parked {{ $value }} streams"
+          description: "ESUBS GROUPS lists the poison messages. Fix the consumers, then run EGROUP {{ $labels.group }} RETRY."
 
       - alert: SierraDBWorkersEntriesSetAside
         expr: max by (job, stream, group) (sierradb_workers_set_aside_entries) > 0
         labels: {severity: warning}
         annotations:
-          summary: "the group {{ $labels.group }} of the stream {{ $labels.stream }} has set {{ $value }} entries aside"
-          description: "ESUBS WORKERS names them. Correct the workers, then give the entries out again on the console."
+          summary: "Consumer group {{ $labels.group }} on stream {{ $labels.stream }} has parked {{ $value }} entries"
+          description: "ESUBS WORKERS lists the entries. Fix the consumers, then redeliver the entries from the web console."
 
       - alert: SierraDBGroupPartitionsUnreadable
         expr: max by (job, group) (sierradb_group_unreadable_partitions) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "no member of the group {{ $labels.group }} can read {{ $value }} of its partitions"
-          description: "Their events wait. ESUBS GROUPS names the partitions, and the log of the member's node says why."
+          summary: "Consumer group {{ $labels.group }} cannot read {{ $value }} of its partitions"
+          description: "Events in these partitions are not delivered. ESUBS GROUPS lists the partitions. Check the logs of the nodes that the members use."
 
       - alert: SierraDBCertificateEnds
         expr: sierradb_tls_certificate_end_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "the certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          description: "Put a new one in its place; the server reads it by itself."
+          summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "Replace the certificate files. The server reloads them automatically."
 
       - alert: SierraDBCertificateBad
         expr: sierradb_tls_certificate_current == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} goes on with an old certificate"
-          description: "The one in the files is no good. The log says why."
+          summary: "{{ $labels.instance }} cannot load its new TLS certificate"
+          description: "The server still uses the previous certificate. Check its log for the reason."
 
       - alert: SierraDBPauses
         expr: sum by (job, instance) (rate(jvm_gc_collection_seconds_sum{job="sierradb", gc!~".*Cycles"}[5m])) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} stands still for {{ $value | humanizePercentage }} of the time"
-          description: "The heap is too small (SIERRA_HEAP)."
+          summary: "{{ $labels.instance }} spends {{ $value | humanizePercentage }} of its time in garbage collection pauses"
+          description: "The heap is too small. Increase SIERRA_HEAP."
