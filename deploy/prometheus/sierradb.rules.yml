@@ -74,7 +74,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Only {{ $labels.instance }} has the events of partition {{ $labels.partition }} from sequence {{ $value }}"
-          description: "A disk was rolled back to an old copy. See docs/operate/data-loss.md."
+          description: "A disk was rolled back to an old copy. See Node restored from a disk snapshot in docs/operate/data-loss.md."
 
       - alert: SierraDBFewCopies
         expr: max by (job) (sierradb_cluster_partitions_with_few_copies) > 0
@@ -122,7 +122,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The p99 fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
-          description: "Every append waits for fsync. See docs/operate/capacity.md for causes of a slow disk."
+          description: "Every append waits for fsync. See Slow appends in docs/operate/capacity.md."
 
       - alert: SierraDBOverloaded
         expr: sum by (job, instance) (rate(sierradb_error_replies_total{code="MAILBOXFULL"}[5m])) > 0
