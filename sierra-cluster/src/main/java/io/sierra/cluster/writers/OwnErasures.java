@@ -50,7 +50,7 @@ final class OwnErasures {
             case Failure.PartitionFailed(_, String reason) ->
                     "partition %d is out of service: %s. `sierradb verify` names the events that are"
                                     .formatted(partitionId, reason)
-                            + " lost, and docs/damage.md tells how to get them back";
+                            + " lost, and docs/operate/corruption.md tells how to get them back";
             default -> "partition %d is not in service yet".formatted(partitionId);
         };
     }

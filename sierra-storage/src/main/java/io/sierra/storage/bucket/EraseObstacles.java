@@ -63,7 +63,7 @@ final class EraseObstacles {
                         : erasure.streamId().toString();
         reasons.putIfAbsent(
                 erasure,
-                "%s%s of stream '%s': %s. %s (docs/damage.md)"
+                "%s%s of stream '%s': %s. %s (docs/operate/corruption.md)"
                         .formatted(EraseStatus.DAMAGE, what, streams, problem, remedy));
     }
 
