@@ -16,7 +16,7 @@
         <include>CHANGELOG.md</include>
         <include>LICENSE</include>
         <include>config/*</include>
-        <include>docs/*.md</include>
+        <include>docs/**/*.md</include>
         <include>docs/*.png</include>
         <include>docs/examples/*</include>
         <include>docker/README.md</include>

@@ -36,7 +36,7 @@ class ArchiveTest {
     }
 
     @Test
-    void firstSessionOfTheReadme_works() throws Exception {
+    void sessionOfTheQuickstart_works() throws Exception {
         List<String> commands = firstSession();
         assertThat(commands).hasSizeGreaterThan(3);
 
@@ -76,7 +76,7 @@ class ArchiveTest {
 
     @Test
     void version_isTheSameEverywhere() throws Exception {
-        assertThat(readme())
+        assertThat(startPage("install.md"))
                 .contains(
                         "sierradb-" + Installation.VERSION + "/bin/sierradb",
                         "sierradb:" + Installation.VERSION);
@@ -114,12 +114,15 @@ class ArchiveTest {
         }
     }
 
-    private static String readme() throws IOException {
-        return Files.readString(installation.home().resolve("README.md"));
+    private static String startPage(String name) throws IOException {
+        return Files.readString(installation.home().resolve("docs/start").resolve(name));
     }
 
     private static List<String> firstSession() throws IOException {
-        return PROMPT.matcher(readme()).results().map(found -> found.group(1)).toList();
+        return PROMPT.matcher(startPage("quickstart.md"))
+                .results()
+                .map(found -> found.group(1))
+                .toList();
     }
 
     private record Server(Process process, String readyLine, int port) implements AutoCloseable {

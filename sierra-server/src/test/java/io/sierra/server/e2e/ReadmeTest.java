@@ -17,10 +17,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands in the README work, and so does the program with a store inside. */
+/** The commands in the README and the quickstart work, and so does the embedding example. */
 @IntegrationTest
 class ReadmeTest {
     private static final Path README = Path.of("..", "README.md");
+    private static final Path QUICKSTART_PAGE = Path.of("..", "docs", "start", "quickstart.md");
     private static final Pattern PROMPT =
             Pattern.compile("^127\\.0\\.0\\.1:9090(?:\\(TX\\))?> (.+)$");
     private static final Pattern SHELL = Pattern.compile("^\\$ redis-cli -p 9090 (.+)$");
@@ -33,7 +34,7 @@ class ReadmeTest {
 
     @Test
     void theQuickstartWorks() throws Exception {
-        List<String> lines = matches(QUICKSTART);
+        List<String> lines = matches(README, QUICKSTART);
         assertThat(lines).hasSize(2);
 
         try (RealServer server = new RealServer();
@@ -49,7 +50,7 @@ class ReadmeTest {
 
     @Test
     void theSessionWorks() throws Exception {
-        List<String> lines = matches(PROMPT);
+        List<String> lines = matches(QUICKSTART_PAGE, PROMPT);
         assertThat(lines).hasSizeGreaterThan(3);
 
         assertNoErrors(lines.stream().map(CommandWords::of).toList());
@@ -59,7 +60,7 @@ class ReadmeTest {
     void theSessionWorksInRedisCli() throws Exception {
         RedisCli.assumeInstalled();
         try (RealServer server = new RealServer()) {
-            assertThat(RedisCli.run(server.address(), List.of(), matches(PROMPT)))
+            assertThat(RedisCli.run(server.address(), List.of(), matches(QUICKSTART_PAGE, PROMPT)))
                     .contains("QUEUED", "OrderPlaced")
                     .doesNotContain("(error)")
                     .endsWith("(integer) 0\n");
@@ -68,13 +69,13 @@ class ReadmeTest {
 
     @Test
     void theCommandsOfTheShellWork() throws Exception {
-        List<String> lines = matches(SHELL);
+        List<String> lines = matches(QUICKSTART_PAGE, SHELL);
         assertThat(lines).hasSizeGreaterThan(2);
 
         // Each line has its own connection, as with redis-cli.
         for (String line : lines) {
             List<String[]> commands = new ArrayList<>();
-            commands.add(new String[] {"EAPPEND", "user-123", "UserRegistered"});
+            commands.add(new String[] {"EAPPEND", "order-1", "OrderPlaced"});
             commands.add(CommandWords.of(line));
             assertNoErrors(commands);
         }
@@ -83,7 +84,7 @@ class ReadmeTest {
     @Test
     void theProgramsCommandsWork() throws Exception {
         List<String[]> commands = new ArrayList<>();
-        for (String arguments : matches(PYTHON)) {
+        for (String arguments : matches(QUICKSTART_PAGE, PYTHON)) {
             commands.add(literals(arguments));
         }
         assertThat(commands).hasSizeGreaterThan(1);
@@ -126,9 +127,9 @@ class ReadmeTest {
         }
     }
 
-    private static List<String> matches(Pattern pattern) throws IOException {
+    private static List<String> matches(Path page, Pattern pattern) throws IOException {
         List<String> found = new ArrayList<>();
-        for (String line : Files.readAllLines(README)) {
+        for (String line : Files.readAllLines(page)) {
             Matcher matcher = pattern.matcher(line);
             if (matcher.find()) {
                 found.add(matcher.group(1));
