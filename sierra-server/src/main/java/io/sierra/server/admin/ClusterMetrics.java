@@ -15,41 +15,43 @@ final class ClusterMetrics {
 
     static void addTo(Families out, ClusterStatus cluster) {
         ClusterHealth health = new ClusterHealth(cluster);
-        out.gauge("cluster_node_index", "Which of the nodes this one is.", cluster.nodeIndex());
+        out.gauge("cluster_node_index", "Index of this node in the cluster.", cluster.nodeIndex());
         out.gauges(
                 "cluster_node_up",
-                "1 if this node hears the other and can work with it, 0 if not.",
+                "1 if this node can reach the given node and is compatible with it, otherwise 0.",
                 "node",
                 each(cluster, member -> member.takesPart() ? 1 : 0));
         out.gauges(
                 "cluster_clock_ahead_seconds",
-                "How far the clock of each node is ahead of this one's.",
+                "How far the given node's clock is ahead of this node's clock. Negative if it is"
+                        + " behind.",
                 "node",
                 clocks(cluster));
         out.gauges(
                 "cluster_partitions_led",
-                "Partitions that each node leads.",
+                "Number of partitions that the given node leads.",
                 "node",
                 each(cluster, member -> health.ledBy(member.index()).size()));
         out.gauge(
                 "cluster_partitions_without_leader",
-                "Partitions that take no appends until they have a leader.",
+                "Number of partitions that have no leader and therefore accept no appends.",
                 health.withoutLeader().size());
         out.gauge(
                 "cluster_partitions_without_majority",
-                "Partitions that can have no leader until another of their nodes is up.",
+                "Number of partitions that cannot elect a leader because they have no quorum.",
                 health.withoutMajority().size());
         out.gauge(
                 "cluster_partitions_with_few_copies",
-                "Partitions with fewer copies than replication.factor.",
+                "Number of partitions with fewer replicas than replication.factor.",
                 health.withFewCopies().size());
         out.counter(
                 "cluster_leader_changes",
-                "Changes of leaders that this node has seen.",
+                "Number of leader changes that this node has observed.",
                 cluster.partitions().stream().mapToLong(Partition::leaderChanges).sum());
         out.gauge(
                 "cluster_lag_entries",
-                "Confirmed entries that this node knows of and has not copied yet.",
+                "Replication lag: committed log entries that this node knows about but has not"
+                        + " copied yet.",
                 lagOf(cluster));
         conflicts(out, cluster);
     }
@@ -64,12 +66,14 @@ final class ClusterMetrics {
         }
         out.gauges(
                 "cluster_conflict_first_sequence",
-                "First event that only this node has, by partition.",
+                "Partition sequence of the first committed event that only this node has. Present"
+                        + " only during a conflict.",
                 "partition",
                 firsts);
         out.gauges(
                 "cluster_conflict_end_sequence",
-                "Behind the last event that only this node has, by partition.",
+                "Partition sequence after the last committed event that only this node has. Present"
+                        + " only during a conflict.",
                 "partition",
                 ends);
     }

@@ -33,31 +33,34 @@ final class GroupMetrics {
         }
         out.gauges(
                 "group_lag_events",
-                "Events that a group has not acknowledged.",
+                "Consumer lag: events that the consumer group has not acknowledged.",
                 "group",
                 each(all, Status::lag));
         out.gauges(
                 "group_members",
-                "Subscriptions that share its partitions.",
+                "Number of members (subscriptions) in the consumer group.",
                 "group",
                 each(all, one -> one.group().members().size()));
         out.gauges(
                 "group_unreadable_partitions",
-                "Partitions that none of its members can read.",
+                "Number of partitions whose events wait because no member of the consumer group can"
+                        + " read them.",
                 "group",
                 each(all, one -> one.group().unreadable().size()));
         out.gauges(
                 "group_set_aside_streams",
-                "Streams that wait behind an event with which its members have ended.",
+                "Number of streams that the consumer group has parked because of a poison message.",
                 "group",
                 each(all, one -> one.group().waiting().size()));
         out.gauges(
                 "group_member_hang_seconds",
-                "Time in which a member that hangs has acknowledged none of its events.",
+                "Time for which a stalled member has acknowledged none of its events. Present only"
+                        + " for stalled members.",
                 hangs(all));
         out.gauges(
                 "group_member_timeout_timestamp_seconds",
-                "When a member has last lost its events because it was silent.",
+                "Unix time of the latest member timeout in the consumer group. Present only after a"
+                        + " timeout.",
                 timeouts(all));
     }
 

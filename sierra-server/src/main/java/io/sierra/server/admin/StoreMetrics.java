@@ -28,14 +28,16 @@ final class StoreMetrics {
         NodeStatus status = node.status();
         events.count()
                 .ifPresent(count ->
-                        out.counter("events", "Confirmed events of all partitions.", count));
+                        out.counter(
+                                "events", "Number of committed events in all partitions.", count));
         out.gauges(
                 "partitions",
-                "Partitions by whether this node can read them.",
+                "Number of partitions in each state on this node: ok, loading, failed (offline) or"
+                        + " unreachable.",
                 "state",
                 partitions(node));
         buckets(out, status);
-        out.durations("sync_duration_seconds", "Syncs of the log.", node.syncTimes());
+        out.durations("sync_duration_seconds", "Duration of log syncs (fsync).", node.syncTimes());
         disk(out, status);
         indexes(out, status);
         scrub(out, node.scrubStatus());
@@ -45,31 +47,35 @@ final class StoreMetrics {
         SegmentAges ages = node.ages();
         out.gauge(
                 "retention_clock_in_doubt",
-                "1 while rules by days wait for an operator to confirm the time, else 0.",
+                "1 while DAYS retention policies are paused until an operator confirms the clock,"
+                        + " otherwise 0.",
                 ages == null || ages.watch().jumpMillis() == 0 ? 0 : 1);
     }
 
     private static void archive(Families out, ArchiveStatus archive) {
         out.gauge(
                 "archive_failing",
-                "1 while the archive is away or hangs, or a segment cannot be moved there, else 0.",
+                "1 while cold storage is unavailable, unresponsive, missing a file or unable to"
+                        + " accept a segment, otherwise 0.",
                 archive.problem().isEmpty() ? 0 : 1);
 
-        out.gauge("archive_bytes", "Segments in the archive.", archive.archivedBytes());
+        out.gauge(
+                "archive_bytes", "Size of the segments in cold storage.", archive.archivedBytes());
         out.gauge(
                 "archive_local_bytes",
-                "Segments in the data directory; 0 without an archive.",
+                "Size of the segments in the data directory. 0 if cold storage is disabled.",
                 archive.localBytes());
         out.gauge(
                 "archive_due_segments",
-                "Segments that are old enough and wait to be moved.",
+                "Number of segments that are old enough for cold storage and have not moved yet.",
                 archive.dueSegments());
     }
 
     private static void backup(Families out, NodeStatus status) {
         out.gauge(
                 "last_backup_timestamp_seconds",
-                "When the last good backup of this node was complete; 0 if none is known.",
+                "Unix time at which the last successful backup of this node completed. 0 if no"
+                        + " backup is known.",
                 LastBackup.of(Path.of(status.directory())).map(Instant::getEpochSecond).orElse(0L));
     }
 
@@ -81,19 +87,21 @@ final class StoreMetrics {
                         : Math.max(0, System.currentTimeMillis() - status.oldestMillis());
         out.gauge(
                 "erasures_waiting",
-                "Erasures whose events may still be in the files of this node.",
+                "Number of pending erasures and trims whose events may still be in this node's"
+                        + " files.",
                 status.waiting());
         out.gauge(
                 "erasures_oldest_age_seconds",
-                "Time since the oldest of them was ordered; 0 if none waits.",
+                "Age of the oldest pending erasure or trim. 0 if none is pending.",
                 ageMillis / 1e3);
         out.gauge(
                 "erasures_blocked",
-                "1 while something keeps them from being carried out, else 0.",
+                "1 while a problem blocks the compaction of pending erasures and trims, otherwise"
+                        + " 0.",
                 status.problem() == null ? 0 : 1);
         out.gauge(
                 "erase_delay_seconds",
-                "Time for which erasures wait on purpose.",
+                "Configured delay between an erasure and its compaction (erase.delay_ms).",
                 node.eraseDelayMillis() / 1e3);
     }
 
@@ -121,22 +129,22 @@ final class StoreMetrics {
     private static void buckets(Families out, NodeStatus status) {
         out.gauges(
                 "bucket_writable",
-                "1 if the bucket takes appends, 0 if not.",
+                "1 if the bucket accepts appends, otherwise 0.",
                 "bucket",
                 each(status, bucket -> bucket.state().equals("writable") ? 1 : 0));
         out.gauges(
                 "appends_queued",
-                "Appends that wait for the thread that writes.",
+                "Number of appends that are waiting for the writer thread of the bucket.",
                 "bucket",
                 each(status, BucketStatus::queued));
         out.gauges(
                 "segments",
-                "Segments, the open one included.",
+                "Number of segments in the bucket, including the open segment.",
                 "bucket",
                 each(status, BucketStatus::segments));
         out.counters(
                 "written_bytes",
-                "Bytes written to the log.",
+                "Bytes written to the log of the bucket.",
                 "bucket",
                 each(status, BucketStatus::writtenBytes));
     }
@@ -152,43 +160,59 @@ final class StoreMetrics {
     private static void disk(Families out, NodeStatus status) {
         File disk = new File(status.directory(), MetaFile.PATH);
         if (disk.getTotalSpace() > 0) {
-            out.gauge("disk_free_bytes", "Room for more where the data is.", disk.getUsableSpace());
-            out.gauge("disk_size_bytes", "All there is there.", disk.getTotalSpace());
+            out.gauge(
+                    "disk_free_bytes",
+                    "Free space on the file system of the data directory. Absent if the data"
+                            + " directory is missing.",
+                    disk.getUsableSpace());
+            out.gauge(
+                    "disk_size_bytes",
+                    "Total size of the file system of the data directory.",
+                    disk.getTotalSpace());
         }
-        out.gauge("mapped_files", "Files that are mapped to be read.", status.mappings().files());
+        out.gauge(
+                "mapped_files",
+                "Number of memory-mapped segment and index files.",
+                status.mappings().files());
     }
 
     private static void indexes(Families out, NodeStatus status) {
         NodeStatus.Indexes indexes = status.indexes();
         out.gauge(
                 "index_seals_pending",
-                "Indexes that wait in memory to be written.",
+                "Number of indexes that are in memory and waiting to be written to disk.",
                 indexes.pendingSeals());
         out.gauge(
                 "index_tables",
-                "Indexes in files, which a look-up may have to ask.",
+                "Number of index files that a lookup may have to search.",
                 indexes.files());
         out.gauge(
                 "index_merges_lag",
-                "1 while indexes are merged more slowly than they are made, else 0.",
+                "1 while index files are created faster than they are merged, otherwise 0.",
                 indexes.areMergesLate() ? 1 : 0);
         out.counter(
                 "index_rebuilds",
-                "Indexes that were made again because they were missing or bad.",
+                "Number of indexes that were rebuilt because they were missing or corrupt.",
                 indexes.rebuilds());
         out.gauge(
                 "index_failing",
-                "1 while an index cannot be written, else 0.",
+                "1 while an index cannot be written, otherwise 0.",
                 indexes.lastError().isEmpty() ? 0 : 1);
     }
 
     private static void scrub(Families out, ScrubStatus scrub) {
-        out.counter("scrub_findings", "Damages that the scrub has found.", scrub.findings());
-        out.counter("scrub_passes", "Passes over all sealed segments.", scrub.passes());
+        out.counter(
+                "scrub_findings",
+                "Number of corruptions that the background scrub has found.",
+                scrub.findings());
+        out.counter(
+                "scrub_passes",
+                "Number of completed scrub passes over all sealed segments.",
+                scrub.passes());
         if (scrub.lastEndMillis() > 0) {
             out.gauge(
                     "scrub_last_end_timestamp_seconds",
-                    "When the last pass has ended.",
+                    "Unix time at which the last scrub pass ended. Absent until a pass has ended.",
                     scrub.lastEndMillis() / 1e3);
         }
     }

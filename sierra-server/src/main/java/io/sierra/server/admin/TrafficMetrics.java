@@ -16,74 +16,101 @@ final class TrafficMetrics {
 
     static void addTo(Families out, FrontEndStatus frontEnd, Node node) {
         ServerMetrics metrics = frontEnd.metrics();
-        out.info("build", "The version that runs.", "version", ServerFacts.productVersion());
+        out.info(
+                "build",
+                "Always 1. The version label holds the server version.",
+                "version",
+                ServerFacts.productVersion());
         connections(out, frontEnd, metrics);
         commands(out, metrics);
         subscriptions(out, metrics, node);
     }
 
     private static void connections(Families out, FrontEndStatus frontEnd, ServerMetrics metrics) {
-        out.gauge("connections", "Clients that are connected.", metrics.connected());
+        out.gauge("connections", "Number of open client connections.", metrics.connected());
         out.gauge(
-                "connections_limit", "How many there may be at a time.", frontEnd.maxConnections());
-        out.counter("connections_accepted", "Connections that came.", metrics.accepted());
+                "connections_limit",
+                "Maximum number of concurrent client connections (limits.max_connections).",
+                frontEnd.maxConnections());
+        out.counter(
+                "connections_accepted",
+                "Number of incoming client connections, including rejected connections.",
+                metrics.accepted());
         out.counter(
                 "connections_refused",
-                "Those of them that were refused because there were too many.",
+                "Number of connections that were rejected because the connection limit was"
+                        + " reached.",
                 metrics.refused());
-        out.counter("received_bytes", "Bytes that clients have sent.", metrics.inputBytes());
-        out.counter("sent_bytes", "Bytes that went to clients.", metrics.outputBytes());
+        out.counter("received_bytes", "Bytes received from clients.", metrics.inputBytes());
+        out.counter("sent_bytes", "Bytes sent to clients.", metrics.outputBytes());
         out.gauge(
                 "client_memory_bytes",
-                "Unfinished requests, unread replies and events being appended.",
+                "Memory used by incomplete requests, unread replies and appends in flight.",
                 frontEnd.heldBytes());
         out.gauge(
                 "client_memory_limit_bytes",
-                "How much that may be before connections are closed (limits.memory_bytes).",
+                "Limit on client memory, above which the server closes connections"
+                        + " (limits.memory_bytes).",
                 frontEnd.memoryBytes());
         TlsContext tls = frontEnd.tls();
         if (tls != null) {
             out.gauge(
                     "tls_certificate_end_timestamp_seconds",
-                    "When the certificate ends that clients are shown.",
+                    "Unix time at which the TLS certificate in use expires. Present only if TLS is"
+                            + " enabled.",
                     tls.end().getEpochSecond());
             out.gauge(
                     "tls_certificate_current",
-                    "1 if that is the certificate in the files, 0 if that one is no good.",
+                    "1 if the server uses the certificate that is on disk, 0 if the files on disk"
+                            + " are invalid.",
                     tls.isCurrent() ? 1 : 0);
         }
-        out.gauge("reads_queued", "Reads that wait for a thread.", frontEnd.queuedReads());
+        out.gauge(
+                "reads_queued",
+                "Number of reads that are waiting for a reader thread.",
+                frontEnd.queuedReads());
     }
 
     private static void commands(Families out, ServerMetrics metrics) {
         Map<String, CommandCounts> counts = metrics.commandCounts();
-        out.counter("commands", "Commands, unknown ones included.", metrics.commands());
+        out.counter(
+                "commands",
+                "Number of commands received, including unknown commands.",
+                metrics.commands());
         out.durations(
                 "command_duration_seconds",
-                "Time from when a command was read until its reply was ready, syncs included.",
+                "Command latency from reading the command until its reply is ready, including disk"
+                        + " syncs.",
                 "command",
                 each(counts, CommandCounts::durations));
         out.counters(
                 "command_failures",
-                "Commands that were answered by an error.",
+                "Number of commands that ran and returned an error.",
                 "command",
                 each(counts, CommandCounts::failed));
         out.counters(
                 "command_rejections",
-                "Commands that were not carried out because of their form.",
+                "Number of commands that were rejected before execution, for example because they"
+                        + " were malformed.",
                 "command",
                 each(counts, CommandCounts::rejected));
         out.counters(
-                "error_replies", "Errors that clients got, by code.", "code", metrics.errors());
+                "error_replies",
+                "Number of error replies, by error code.",
+                "code",
+                metrics.errors());
     }
 
     private static void subscriptions(Families out, ServerMetrics metrics, Node node) {
-        out.gauge("subscriptions", "Subscriptions there are.", node.subscriptions().count());
+        out.gauge("subscriptions", "Number of active subscriptions.", node.subscriptions().count());
         out.gauge(
                 "polls_waiting",
-                "EREAD and EPREAD that wait for events.",
+                "Number of EREAD and EPREAD commands that are blocked waiting for events.",
                 node.subscriptions().waitingPolls());
-        out.counter("pushed_events", "Events sent to subscriptions.", metrics.pushedEvents());
+        out.counter(
+                "pushed_events",
+                "Number of events pushed to subscriptions.",
+                metrics.pushedEvents());
     }
 
     private static <T> Map<String, T> each(

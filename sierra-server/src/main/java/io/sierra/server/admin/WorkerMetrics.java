@@ -14,16 +14,17 @@ final class WorkerMetrics {
     static void addTo(Families out, List<GroupStatus> all) {
         out.gauges(
                 "workers_lag_entries",
-                "Entries that a group of workers has not given out yet.",
+                "Consumer lag: entries that the Redis Streams consumer group has not delivered"
+                        + " yet.",
                 each(all, GroupStatus::lag));
         out.gauges(
                 "workers_pending_entries",
-                "Entries that it has given out and nobody has acknowledged, those set aside"
-                        + " included.",
+                "Number of entries that were delivered but not acknowledged, including parked"
+                        + " entries.",
                 each(all, GroupStatus::pending));
         out.gauges(
                 "workers_set_aside_entries",
-                "Entries that it has set aside.",
+                "Number of entries that the Redis Streams consumer group has parked.",
                 each(all, GroupStatus::setAside));
     }
 

@@ -15,6 +15,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -107,16 +108,26 @@ final class CommandLineFactory {
                         .versionProvider(new Version());
         spec.usageMessage()
                 .width(HELP_WIDTH)
-                .description("Runs an event store that speaks the Redis protocol.")
+                .description(
+                        "Run the SierraDB server, an event store that speaks the Redis protocol.",
+                        "Flags override environment variables such as SIERRA_SYNC_POLICY, and"
+                                + " environment variables override the configuration file. The file"
+                                + " config/sierra.toml describes every setting and its default.")
+                .exitCodeListHeading("%nExit codes:%n")
+                .exitCodeList(
+                        UsageMessageSpec.keyValuesMap(
+                                "0:The server was stopped by SIGINT or SIGTERM.",
+                                "1:The server could not start.",
+                                "2:Invalid usage.",
+                                "75:Under systemd only: the server could not start, but a retry may"
+                                        + " succeed.",
+                                "78:The server has too little memory. Under systemd also: a setting"
+                                        + " is invalid."))
+                .footerHeading("%nExamples:%n")
                 .footer(
-                        "",
-                        "All settings with their defaults are in config/sierra.toml. Each can be"
-                                + " set in a file,",
-                        "by a variable like SIERRA_SYNC_POLICY, or some of them by a flag; the"
-                                + " later one wins.",
-                        "Exit codes: 0 stopped by SIGINT or SIGTERM, 1 it could not start, 2 wrong"
-                                + " usage,",
-                        "78 too little memory.");
+                        "  sierradb",
+                        "  sierradb --dir /var/lib/sierradb --client-address 127.0.0.1:9090",
+                        "  sierradb --config /etc/sierradb/sierra.toml --log debug");
         for (ServerFlag flag : ServerFlag.values()) {
             spec.addOption(
                     OptionSpec.builder(flag.names().toArray(String[]::new))

@@ -14,74 +14,87 @@ enum ServerFlag {
     ADMIN_ADDRESS(
             "network.admin_address",
             "IP:PORT|off",
-            "Where /metrics and /health are; this machine only, at the port 10000 above that of the"
-                    + " clients, if not set.",
+            "HTTP address for metrics, health checks and the console. Default: 127.0.0.1 with the"
+                    + " client port plus 10000.",
             "--admin-address"),
-    DIR("dir", "PATH", "Where the data is.", "-d", "--dir"),
+    DIR(
+            "dir",
+            "PATH",
+            "Data directory. Default on Linux: ~/.local/share/sierradb/db.",
+            "-d",
+            "--dir"),
     CLIENT_ADDRESS(
             "network.client_address",
             "IP:PORT",
-            "Where clients connect; 0.0.0.0:9090 if not set.",
+            "Address to listen on for clients. Default: 0.0.0.0:9090.",
             "--client-address"),
     CLUSTER_ADDRESS(
             "network.cluster_address",
             "HOST:PORT",
-            "Where this node listens for the others; on this machine only if not set. Without"
-                    + " --cluster-keys it also listens at the port 97 above.",
+            "Address to listen on for other nodes. Without --cluster-keys, the node also listens on"
+                    + " this port plus 97. Default: 127.0.0.1 with port 17090 plus the node index.",
             "--cluster-address"),
     CLUSTER_INSECURE(
             "cluster.insecure",
             "true|false",
-            "Whether other machines may be nodes without --cluster-keys.",
+            "Allow nodes on other machines without --cluster-keys.",
             "--cluster-insecure"),
     CLUSTER_KEYS(
             "cluster.keys",
             "FILE",
-            "What the nodes know each other by: `sierradb cluster keys FILE` makes it.",
+            "Key file that nodes use to authenticate each other. Create the file with `sierradb"
+                    + " cluster keys FILE`.",
             "--cluster-keys"),
     CONFIG(
             null,
             "FILE",
-            "The configuration file (.toml, .json, .yaml); else sierra.toml in the working"
-                    + " directory, in ~/.config/sierradb or in config/ of the installation.",
+            "Configuration file (.toml, .json or .yaml). Default: sierra.toml in the working"
+                    + " directory, in ~/.config/sierradb or in the config directory of the"
+                    + " installation.",
             "-c",
             "--config"),
     LOG(
             null,
             "LEVEL|TARGET=LEVEL,...",
-            "How much to log: error, warn, info, debug, trace or off, for all or for targets such"
-                    + " as io.netty=debug.",
+            "Log level: error, warn, info, debug, trace or off. Set the level for all loggers, or"
+                    + " for one logger as in io.netty=debug.",
             "-l",
             "--log"),
     LOG_FORMAT(
             "log.format",
             "text|json",
-            "Whether the log has lines for people or JSON objects.",
+            "Log format: lines of text or JSON objects. Default: text.",
             "--log-format"),
-    NODE_COUNT("node.count", "N", "Nodes of the cluster; 1 if not set.", "-n", "--node-count"),
-    NODE_INDEX("node.index", "I", "Which of them this one is, from 0.", "-i", "--node-index"),
+    NODE_COUNT(
+            "node.count", "N", "Number of nodes in the cluster. Default: 1.", "-n", "--node-count"),
+    NODE_INDEX(
+            "node.index",
+            "I",
+            "Index of this node in the cluster, starting at 0.",
+            "-i",
+            "--node-index"),
     MDNS(
             "network.mdns",
             "true|false",
-            "Whether nodes are looked for in the network of --cluster-address; not with"
-                    + " --cluster-keys.",
+            "Discover nodes by multicast on the network of --cluster-address. You cannot combine"
+                    + " this flag with --cluster-keys.",
             "--mdns"),
     PEERS(
             "network.peers",
             "HOST:PORT,...",
-            "Where the nodes listen for each other, if not all are on this machine.",
+            "Cluster addresses of the nodes, for a cluster that spans several machines.",
             "--peers"),
     TLS_ADDRESS(
             "network.tls_address",
             "IP:PORT",
-            "Where clients connect by TLS; nowhere if not set.",
+            "Address to listen on for TLS clients. Default: off.",
             "--tls-address"),
     TLS_CERTIFICATE(
             "tls.certificate",
             "FILE",
-            "The server's certificate (PEM), or certificate and key (PKCS#12).",
+            "Server certificate (PEM), or certificate and private key (PKCS#12).",
             "--tls-certificate"),
-    TLS_KEY("tls.key", "FILE", "The key of a certificate in PEM.", "--tls-key");
+    TLS_KEY("tls.key", "FILE", "Private key for a PEM certificate.", "--tls-key");
 
     private static final Map<String, ServerFlag> BY_NAME =
             Stream.of(values())

@@ -200,7 +200,7 @@ final class ServerCommandTest {
         assertThat(help.out())
                 .contains("--dir", "--client-address", "--cluster-address", "--config", "--log")
                 .contains("--node-count", "--node-index", "--mdns", "--peers", "import", "export")
-                .containsPattern("at the port\\s+97 above");
+                .containsPattern("this\\s+port\\s+plus\\s+97");
         assertThat(run("-V").out()).contains("wire-compatible with SierraDB 0.3.1");
         assertThat(run("import", "--help").exitCode()).isZero();
     }
@@ -223,7 +223,7 @@ final class ServerCommandTest {
             })
     void helpOfACommand_hasExamplesAndExitCodes(String command) {
         assertThat(run((command + " --help").split(" ")).out())
-                .contains("Examples:\n  sierradb " + command, "Exit codes: 0 ");
+                .contains("Examples:\n  sierradb " + command, "Exit codes:\n  0 ");
     }
 
     @Test

@@ -35,8 +35,8 @@ final class ExampleConfigTest {
             String name = option.key().substring(option.key().indexOf('.') + 1);
             String group = option.key().split("\\.", -1)[0];
             String described =
-                    "(?s).*\\[%s].*?\\n# Accepted, not used: %s\\.[^\\n]*\\n%s = .*"
-                            .formatted(group, option.unused(), name);
+                    "(?s).*\\n\\[%s]\\n.*?# Ignored: [^\\n]+\\.\\n(# Range: [^\\n]+\\n)?%s = .*"
+                            .formatted(group, name);
             assertThat(text.matches(described)).as(option.key()).isEqualTo(!option.isUsed());
         }
     }

@@ -18,18 +18,20 @@ public final class GeneratedPage {
     private GeneratedPage() {}
 
     /**
-     * Fails unless the page has exactly this content. With {@code -Dsierra.docs.update=true}, writes the page instead.
+     * Fails unless the page has exactly this content. With {@code -Dsierra.docs.update=true},
+     * writes the page instead.
      */
     public static void assertCurrent(Path page, String content) {
         try {
             if (Boolean.getBoolean(UPDATE)) {
-                Files.createDirectories(
-                        Objects.requireNonNull(page.toAbsolutePath().getParent()));
+                Files.createDirectories(Objects.requireNonNull(page.toAbsolutePath().getParent()));
                 Files.writeString(page, content, UTF_8);
                 return;
             }
             assertThat(Files.exists(page) ? Files.readString(page, UTF_8) : "")
-                    .as("%s is generated and out of date. To regenerate it, run: %s", page, HOW_TO_REGENERATE)
+                    .as(
+                            "%s is generated and out of date. To regenerate it, run: %s",
+                            page, HOW_TO_REGENERATE)
                     .isEqualToNormalizingNewlines(content);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -4,6 +4,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeStatus;
+import io.sierra.cluster.ScrubStatus;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.id.Partitioning;
@@ -43,6 +44,7 @@ public final class FakeNode implements Node {
     private final Map<Integer, Failure> failedPartitions = new ConcurrentHashMap<>();
     private volatile @Nullable Failure refusal;
     private volatile @Nullable ClusterStatus clusterStatus;
+    private volatile ScrubStatus scrubStatus = ScrubStatus.OFF;
     private volatile boolean closed;
     private volatile String bucketState = "writable";
     private volatile String stall = "";
@@ -79,6 +81,11 @@ public final class FakeNode implements Node {
     /** Makes the node say that it belongs to this cluster. */
     public void join(ClusterStatus status) {
         clusterStatus = status;
+    }
+
+    /** Makes the node report this state of its scrub. */
+    public void reportScrub(ScrubStatus status) {
+        scrubStatus = status;
     }
 
     /** Keeps new events from the node, for this reason. */
@@ -199,6 +206,11 @@ public final class FakeNode implements Node {
     @Override
     public @Nullable ClusterStatus clusterStatus() {
         return clusterStatus;
+    }
+
+    @Override
+    public ScrubStatus scrubStatus() {
+        return scrubStatus;
     }
 
     @Override

@@ -6,16 +6,14 @@ import picocli.CommandLine.Command;
 /** {@code sierradb cluster}: groups its subcommands and does nothing itself. */
 @Command(
         name = "cluster",
-        description = "What several nodes need that are one store.",
+        description = "Manage a cluster.",
         subcommands = {KeysCommand.class, StatusCommand.class, ResizeCommand.class},
+        exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
         footer = {
-            "",
-            "Examples:",
             "  sierradb cluster keys cluster.keys",
             "  sierradb cluster status --address 127.0.0.1:9090",
             "  sierradb cluster resize 5",
-            "  sierradb cluster recover --dir /var/lib/sierradb",
-            "Exit codes: 0 done, 1 it failed, 2 wrong usage."
+            "  sierradb cluster recover --dir /var/lib/sierradb"
         })
 public final class ClusterCommand extends ToolCommand {
     @Override

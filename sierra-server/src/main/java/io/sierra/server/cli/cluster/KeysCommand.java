@@ -16,18 +16,17 @@ import picocli.CommandLine.Parameters;
 /** {@code sierradb cluster keys}: makes the file by which the nodes of a cluster authenticate. */
 @Command(
         name = "keys",
-        description =
-                "Makes the file by which the nodes of a cluster know each other. Each node needs a"
-                        + " copy and --cluster-keys FILE. Whoever has it can be a node: keep it as"
-                        + " safe as the data.",
-        footer = {
-            "",
-            "Examples:",
-            "  sierradb cluster keys /etc/sierradb/cluster.keys",
-            "Exit codes: 0 done, 1 it failed, 2 wrong usage."
-        })
+        description = {
+            "Create the key file that cluster nodes use to authenticate each other.",
+            "Copy the file to every node and start each node with `--cluster-keys FILE`. Anyone who"
+                + " has the file can join the cluster, so protect the file as you protect the data."
+        },
+        exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
+        footer = "  sierradb cluster keys /etc/sierradb/cluster.keys")
 final class KeysCommand extends ToolCommand {
-    @Parameters(paramLabel = "FILE", description = "Where to write it; must not be there.")
+    @Parameters(
+            paramLabel = "FILE",
+            description = "Path of the new key file. The file must not exist.")
     private @Nullable Path file;
 
     @Override

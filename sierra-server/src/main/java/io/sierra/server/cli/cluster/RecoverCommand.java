@@ -21,21 +21,23 @@ import picocli.CommandLine.Option;
 @Command(
         name = "recover",
         description = {
-            "Lets a node go on alone when the disks of so many others are lost that there is no"
-                    + " majority any more. Says what may be missing, and asks before anything is"
-                    + " given up.",
-            "Stop the node first, and never start the others on their old data: start them with"
-                    + " empty directories, and they get everything from this one."
+            "Let one node continue alone after the quorum is permanently lost.",
+            "Use this command only if so many disks are lost that no majority of nodes remains. The"
+                    + " command reports which events may be missing and asks for confirmation.",
+            "Stop the node first. Never start the other nodes with their old data. Start them with"
+                    + " empty data directories, and they will copy all data from this node."
+        },
+        exitCodeList = {
+            "0:Success.",
+            "1:The command failed, or you did not confirm.",
+            "2:Invalid usage."
         },
         footer = {
-            "",
-            "Examples:",
             "  sierradb cluster recover --dir /var/lib/sierradb",
-            "  sierradb cluster recover --dir /var/lib/sierradb --yes",
-            "Exit codes: 0 done, 1 it failed or the answer was no, 2 wrong usage."
+            "  sierradb cluster recover --dir /var/lib/sierradb --yes"
         })
 public final class RecoverCommand extends StoreCommand {
-    @Option(names = "--yes", description = "Does it without a question.")
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean yes;
 
     public RecoverCommand(Host host) {

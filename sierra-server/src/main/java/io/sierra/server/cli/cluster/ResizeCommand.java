@@ -21,23 +21,26 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "resize",
         description = {
-            "Has the partitions of a cluster kept on the nodes 0 to N - 1, as soon as all of these"
-                    + " are there. The nodes that run are not started again.",
-            "From then on --node-count of a node counts only until it has joined: resize again to"
-                    + " change the number."
+            "Change the number of nodes in a running cluster.",
+            "The partitions move to nodes 0 to N - 1 as soon as all of those nodes are up. Running"
+                    + " nodes need no restart.",
+            "After the first resize, --node-count applies only to a node that has not joined the"
+                    + " cluster yet. To change the number of nodes again, run another resize."
+        },
+        exitCodeList = {
+            "0:All nodes that are up have accepted the new size.",
+            "1:The command failed.",
+            "2:Invalid usage."
         },
         footer = {
-            "",
-            "Examples:",
             "  sierradb cluster resize 5",
             "  sierradb cluster resize 3 --address 10.0.0.1:9090",
-            "  sierradb cluster status --watch",
-            "Exit codes: 0 all nodes that are there go by it, 1 it failed, 2 wrong usage."
+            "  sierradb cluster status --watch"
         })
 final class ResizeCommand extends RemoteCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    @Parameters(paramLabel = "N", description = "How many nodes there are to be; 2 or more.")
+    @Parameters(paramLabel = "N", description = "New number of nodes, at least 2.")
     private int nodes;
 
     @Override

@@ -26,23 +26,27 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         description = {
-            "Shows the nodes of a cluster and which partitions have no leader, as one of the nodes"
-                    + " knows them. The others are asked how far their logs are.",
-            "The last line begins with 'restart: ready' if any one node may be restarted while the"
-                    + " others take all appends."
+            "Show the nodes of a cluster and the partitions that have no leader.",
+            "The report shows the view of the node at --address. The command also asks the other"
+                    + " nodes for their replication progress.",
+            "The last line starts with `restart: ready` if you can restart any one node while the"
+                    + " others continue to accept all appends."
+        },
+        exitCodeList = {
+            "0:Every partition has a leader. With --watch: all partition moves are also complete."
+                    + " With --wait: you can restart the next node.",
+            "1:A partition has no leader, or the server does not respond. With --wait: a restart is"
+                    + " not safe, or the timeout expired.",
+            "2:Invalid usage.",
+            "3:With --wait: a node cannot be queried, because it has no known TLS address or"
+                    + " accepts only TLS."
         },
         footer = {
-            "",
-            "Examples:",
             "  sierradb cluster status",
             "  sierradb cluster status --address 10.0.0.1:9090 --json",
             "  sierradb cluster status --watch",
             "  sierradb cluster status --wait && systemctl restart sierradb",
-            "  sierradb cluster status --address 10.0.0.1:9443 --tls --cacert ca.crt",
-            "Exit codes: 0 every partition has a leader, and with --watch is where it should be,",
-            "1 one has none or the server does not answer, 2 wrong usage.",
-            "With --wait: 0 the next node may be restarted, 1 it may not or the time is up,",
-            "3 a node cannot be asked: it tells no address for TLS, or takes nothing else."
+            "  sierradb cluster status --address 10.0.0.1:9443 --tls --cacert ca.crt"
         })
 final class StatusCommand extends RemoteCommand {
     private static final long PAUSE_MILLIS = 1_000;
@@ -54,14 +58,12 @@ final class StatusCommand extends RemoteCommand {
 
     private static final long LOOK_MILLIS = 400;
 
-    @Option(names = "--json", description = "Prints one JSON object.")
+    @Option(names = "--json", description = "Print the result as one JSON object.")
     private boolean json;
 
     @Option(
             names = "--watch",
-            description =
-                    "Shows it again every second until all partitions are where they should"
-                            + " be.")
+            description = "Refresh the status every second until all partition moves are complete.")
     private boolean watch;
 
     @Option(
@@ -70,8 +72,8 @@ final class StatusCommand extends RemoteCommand {
             paramLabel = "SECONDS",
             fallbackValue = "" + USUAL_WAIT_SECONDS,
             description =
-                    "Waits until the next node may be restarted, and no longer than this;"
-                            + " ${FALLBACK-VALUE} if no number is given. 0 looks once.")
+                    "Wait at most SECONDS until it is safe to restart the next node. 0 checks once."
+                            + " Without a value: ${FALLBACK-VALUE}.")
     private @Nullable Integer waitSeconds;
 
     @Override

@@ -33,42 +33,52 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "backup",
         description = {
-            "Makes a backup of a store, whether a server has it open or not. It holds everything"
-                    + " that was acknowledged before it began.",
-            "With --address it is that of a running server, or of all nodes of its cluster.",
-            "A target takes any number of backups of one store. Segments that it has already are"
-                    + " not copied again."
+            "Back up a store, even while a server is running.",
+            "The backup contains every event that was acknowledged before the backup started. With"
+                + " --address, the command backs up a running server or its whole cluster over the"
+                + " network.",
+            "One target directory holds any number of backups of one store. Backups are"
+                    + " incremental: segments that are already in the target are not copied again."
+        },
+        exitCodeList = {
+            "0:Success.",
+            "1:The command failed or found corruption. If it found corruption, the backup contains"
+                    + " all intact data.",
+            "2:Invalid usage."
         },
         footer = {
-            "",
-            "Examples:",
             "  sierradb backup /mnt/backup --dir /var/lib/sierradb",
             "  sierradb backup /mnt/backup --keep 14 --bytes-per-second 50MB",
             "  sierradb backup /mnt/backup --address 10.0.0.1:9090",
-            "  sierradb backup --list /mnt/backup",
-            "Exit codes: 0 done, 1 it failed or found damage (all else is in the backup), 2 wrong"
-                    + " usage."
+            "  sierradb backup --list /mnt/backup"
         })
 final class BackupCommand extends StoreCommand {
-    @Parameters(paramLabel = "TARGET", description = "Directory of the backups; made if need be.")
+    @Parameters(
+            paramLabel = "TARGET",
+            description =
+                    "Directory that holds the backups. The command creates the directory if"
+                            + " necessary.")
     private @Nullable Path target;
 
-    @Option(names = "--list", description = "Lists the backups in TARGET and makes none.")
+    @Option(
+            names = "--list",
+            description = "List the backups in TARGET instead of creating a backup.")
     private boolean list;
 
     @Option(
             names = "--keep",
             paramLabel = "N",
             description =
-                    "Removes all backups but the newest N afterwards, and the files that only they"
-                            + " need; nothing if damage was found.")
+                    "After the backup, delete all but the newest N backups and the files that only"
+                        + " the deleted backups need. If the backup finds corruption, nothing is"
+                        + " deleted.")
     private @Nullable Integer keep;
 
     @Option(
             names = "--bytes-per-second",
             paramLabel = "SIZE",
             converter = SizeConverter.class,
-            description = "Reads no faster, for example 50MB; as fast as it can if not set.")
+            description = "Maximum read rate, for example 50MB. Default: unlimited.")
     private long bytesPerSecond = Throttle.FULL_SPEED;
 
     @Option(
@@ -76,8 +86,8 @@ final class BackupCommand extends StoreCommand {
             paramLabel = "HOST:PORT",
             converter = ServerAddress.class,
             description =
-                    "A server to read from, in the place of a data directory: any node of a"
-                            + " cluster.")
+                    "Read from this server instead of a data directory. In a cluster, use any"
+                            + " node.")
     private @Nullable HostAndPort address;
 
     @Mixin private ServerOptions options = new ServerOptions();

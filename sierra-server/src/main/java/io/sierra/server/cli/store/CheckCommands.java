@@ -18,14 +18,16 @@ final class CheckCommands {
     static final int DAMAGED = 1;
     static final int COULD_NOT_RUN = 3;
 
-    static final String EXIT_CODES =
-            "Exit codes: 0 no damage, 1 damage found, 2 wrong usage, 3 it could not run.";
+    private static final String NO_CORRUPTION = "0:No corruption was found.";
+    private static final String CORRUPTION = "1:Corruption was found.";
+    private static final String INVALID_USAGE = "2:Invalid usage.";
+    private static final String NOT_RUN = "3:The check could not run.";
 
     private CheckCommands() {}
 
     /** Options and steps of both commands. */
     private abstract static class CheckCommand extends StoreCommand {
-        @Option(names = "--json", description = "Prints one JSON object, for programs.")
+        @Option(names = "--json", description = "Print the result as one JSON object.")
         private boolean json;
 
         CheckCommand(Host host) {
@@ -70,17 +72,13 @@ final class CheckCommands {
     @Command(
             name = "verify",
             description = {
-                "Checks all data of a store: every frame, the chain of each partition, every index"
-                        + " against the frames, versions of streams and event ids.",
-                "A server may have the store open. Nothing is changed."
+                "Check all data in a store for corruption.",
+                "The command checks every frame, the chain of frames in each partition, every"
+                    + " index, stream versions and event ids. It changes nothing, and you can run"
+                    + " it while a server is running."
             },
-            footer = {
-                "",
-                "Examples:",
-                "  sierradb verify --dir /var/lib/sierradb",
-                "  sierradb verify --json",
-                EXIT_CODES
-            })
+            exitCodeList = {NO_CORRUPTION, CORRUPTION, INVALID_USAGE, NOT_RUN},
+            footer = {"  sierradb verify --dir /var/lib/sierradb", "  sierradb verify --json"})
     static final class Verify extends CheckCommand {
         Verify(Host host) {
             super(host);
@@ -105,23 +103,21 @@ final class CheckCommands {
     @Command(
             name = "scrub",
             description = {
-                "Reads the sealed segments of a store from the disk and verifies their checksums,"
-                        + " as a server does in the background.",
-                "A server may have the store open. Nothing is changed."
+                "Verify the checksums of the sealed segments in a store.",
+                "The command reads the segments from the disk, like the background scrub of the"
+                    + " server. It changes nothing, and you can run it while a server is running."
             },
+            exitCodeList = {NO_CORRUPTION, CORRUPTION, INVALID_USAGE, NOT_RUN},
             footer = {
-                "",
-                "Examples:",
                 "  sierradb scrub --dir /var/lib/sierradb",
-                "  sierradb scrub --bytes-per-second 50MB",
-                EXIT_CODES
+                "  sierradb scrub --bytes-per-second 50MB"
             })
     static final class Scrub extends CheckCommand {
         @Option(
                 names = "--bytes-per-second",
                 paramLabel = "SIZE",
                 converter = SizeConverter.class,
-                description = "Reads no faster, for example 50MB; as fast as it can if not set.")
+                description = "Maximum read rate, for example 50MB. Default: unlimited.")
         private long bytesPerSecond = Throttle.FULL_SPEED;
 
         Scrub(Host host) {

@@ -21,45 +21,56 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "dump",
         description = {
-            "Prints the frames of a segment file or a bucket, or the events of a partition or a"
-                    + " stream, as they are on the disk, whether a server has the store open or"
-                    + " not.",
-            "Expired events and the contents of erased ones are omitted, even before compaction.",
-            "Every checksum is verified; what is damaged is printed as such."
+            "Print frames or events directly from the files of a store.",
+            "The command prints the frames of a segment file or a bucket, or the events of a"
+                    + " partition or a stream. You can run it while a server is running.",
+            "Expired events and the contents of erased events are omitted, even before compaction."
+                    + " The command verifies every checksum and marks corrupt data in the output."
+        },
+        exitCodeList = {
+            "0:Success.",
+            "1:The command failed or found corruption.",
+            "2:Invalid usage."
         },
         footer = {
-            "",
-            "Examples:",
             "  sierradb dump buckets/00000/segments/0000000003/data.evts --events",
             "  sierradb dump --bucket 0 --segment 3 --from 4096 --to 8192",
             "  sierradb dump --partition 7 --from 1000 --to 1010 --json",
             "  sierradb dump --stream user-123 --dir /var/lib/sierradb",
-            "  sierradb dump --partition 7 --from 1000 --for-import > events.jsonl",
-            "Exit codes: 0 done, 1 it failed or met damage, 2 wrong usage."
+            "  sierradb dump --partition 7 --from 1000 --for-import > events.jsonl"
         })
 final class DumpCommand extends StoreCommand {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
-            description = "A segment file, in a store, a backup or elsewhere.")
+            description =
+                    "Segment file to print. The file can be in a store, in a backup or anywhere"
+                            + " else.")
     private @Nullable Path file;
 
-    @Option(names = "--bucket", paramLabel = "N", description = "Frames of this bucket.")
+    @Option(names = "--bucket", paramLabel = "N", description = "Print the frames of this bucket.")
     private @Nullable Integer bucket;
 
-    @Option(names = "--segment", paramLabel = "N", description = "Only this segment of the bucket.")
+    @Option(
+            names = "--segment",
+            paramLabel = "N",
+            description = "Print only this segment of the bucket.")
     private @Nullable Integer segment;
 
-    @Option(names = "--partition", paramLabel = "N", description = "Events of this partition.")
+    @Option(
+            names = "--partition",
+            paramLabel = "N",
+            description = "Print the events of this partition.")
     private @Nullable Integer partition;
 
-    @Option(names = "--stream", paramLabel = "ID", description = "Events of this stream.")
+    @Option(names = "--stream", paramLabel = "ID", description = "Print the events of this stream.")
     private @Nullable String stream;
 
     @Option(
             names = "--partition-key",
             paramLabel = "UUID",
-            description = "The stream's key, if it was written with another than its own.")
+            description =
+                    "Partition key of the stream, if the stream does not use its default key.")
     private @Nullable UUID partitionKey;
 
     @Option(
@@ -67,22 +78,28 @@ final class DumpCommand extends StoreCommand {
             paramLabel = "N",
             defaultValue = "0",
             description =
-                    "First file offset of frames, sequence of a partition or version of a stream;"
-                            + " ${DEFAULT-VALUE} if not set.")
+                    "First file offset, partition sequence or stream version to print. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private long from;
 
-    @Option(names = "--to", paramLabel = "N", description = "The last one, inclusive.")
+    @Option(
+            names = "--to",
+            paramLabel = "N",
+            description =
+                    "Last file offset, partition sequence or stream version to print (inclusive).")
     private long to = Long.MAX_VALUE;
 
-    @Option(names = "--events", description = "Prints frames with their events.")
+    @Option(names = "--events", description = "Also print the events in each frame.")
     private boolean events;
 
-    @Option(names = "--json", description = "Prints one JSON object a line.")
+    @Option(names = "--json", description = "Print one JSON object per line.")
     private boolean json;
 
     @Option(
             names = "--for-import",
-            description = "Prints events of a partition or a stream as import reads them.")
+            description =
+                    "Print the events of a partition or a stream in the input format of the import"
+                            + " command.")
     private boolean forImport;
 
     DumpCommand(Host host) {

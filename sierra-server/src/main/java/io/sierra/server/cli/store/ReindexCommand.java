@@ -22,23 +22,23 @@ import picocli.CommandLine.Option;
 @Command(
         name = "reindex",
         description = {
-            "Makes the indexes of a stopped store again, from its log. It may be interrupted and"
-                    + " given again; the old indexes are used until the new ones are there.",
-            "A server does this by itself for an index that is missing or bad."
+            "Rebuild the indexes of a store from its log.",
+            "Stop the server first. You can interrupt the command and run it again, because the old"
+                    + " indexes stay in place until the new indexes are complete.",
+            "The server automatically rebuilds an index that is missing or corrupt."
         },
-        footer = {
-            "",
-            "Examples:",
-            "  sierradb reindex --dir /var/lib/sierradb",
-            "  sierradb reindex --bucket 0,3",
-            "Exit codes: 0 done, 1 it failed, or events are lost in the log, 2 wrong usage."
-        })
+        exitCodeList = {
+            "0:Success.",
+            "1:The command failed, or events are missing from the log.",
+            "2:Invalid usage."
+        },
+        footer = {"  sierradb reindex --dir /var/lib/sierradb", "  sierradb reindex --bucket 0,3"})
 final class ReindexCommand extends StoreCommand {
     @Option(
             names = "--bucket",
             paramLabel = "N",
             split = ",",
-            description = "Only these buckets; all if not set.")
+            description = "Rebuild only these buckets. Default: all buckets.")
     private List<Integer> buckets = new ArrayList<>();
 
     ReindexCommand(Host host) {

@@ -24,37 +24,40 @@ import picocli.CommandLine.Option;
 @Command(
         name = "repair",
         description = {
-            "Repairs a stopped store: takes the bytes of a backup where data is damaged or missing,"
-                    + " makes bad indexes again, and takes partitions back into service that are"
-                    + " whole again. What no backup has can be given up.",
-            "Without --yes it prints what it would do, and what would be lost, and changes"
-                    + " nothing. What it replaces is kept in a directory repair-TIME beside the"
-                    + " data. It may be interrupted and given again."
+            "Repair a corrupt store.",
+            "Stop the server first. The command restores corrupt or missing data from a backup,"
+                    + " rebuilds corrupt indexes and brings repaired partitions back online.",
+            "Without --yes, the command is a dry run: it prints what it would do and which data"
+                + " would be lost. Replaced data is kept in a directory named repair-TIME next to"
+                + " the data. You can interrupt the command and run it again."
+        },
+        exitCodeList = {
+            "0:No corruption remains.",
+            "1:Corruption remains, or the command failed.",
+            "2:Invalid usage."
         },
         footer = {
-            "",
-            "Examples:",
             "  sierradb repair --from /mnt/backup --dir /var/lib/sierradb",
             "  sierradb repair --from /mnt/backup --dir /var/lib/sierradb --yes",
-            "  sierradb repair --accept-loss --dir /var/lib/sierradb",
-            "Exit codes: 0 nothing is damaged any more, 1 something is, or it failed, 2 wrong"
-                    + " usage."
+            "  sierradb repair --accept-loss --dir /var/lib/sierradb"
         })
 final class RepairCommand extends StoreCommand {
     @Option(
             names = "--from",
             paramLabel = "TARGET",
-            description = "Directory of the backups; without it nothing lost can be restored.")
+            description =
+                    "Directory that holds the backups. Without this option, the command cannot"
+                            + " restore lost data.")
     private @Nullable Path target;
 
     @Option(
             names = "--accept-loss",
             description =
-                    "Gives up what is damaged and in no backup, so that all the rest is served"
-                            + " again. That is final.")
+                    "Permanently discard corrupt data that no backup contains, so that the server"
+                            + " can serve the remaining data.")
     private boolean acceptLoss;
 
-    @Option(names = "--yes", description = "Does it.")
+    @Option(names = "--yes", description = "Apply the repair instead of only printing the plan.")
     private boolean yes;
 
     RepairCommand(Host host) {

@@ -22,32 +22,37 @@ import picocli.CommandLine.Parameters;
 /** {@code sierradb restore}: creates a store from a backup. */
 @Command(
         name = "restore",
-        description =
-                "Makes a store of a backup, in a directory that is empty or not there yet. Compares"
-                        + " every file with its checksum and makes the indexes.",
+        description = {
+            "Create a store from a backup.",
+            "The data directory must be empty or must not exist. The command verifies the checksum"
+                    + " of every file and builds the indexes."
+        },
+        exitCodeList = {
+            "0:Success.",
+            "1:The command failed, or the backup was taken from a corrupt store.",
+            "2:Invalid usage."
+        },
         footer = {
-            "",
-            "Examples:",
             "  sierradb restore /mnt/backup --dir /var/lib/sierradb-new",
-            "  sierradb restore /mnt/backup --backup 2026-11-21T17-13-01.042Z --dir /tmp/drill",
-            "Exit codes: 0 done, 1 it failed, or the backup is of a damaged store, 2 wrong usage."
+            "  sierradb restore /mnt/backup --backup 2026-11-21T17-13-01.042Z --dir /tmp/drill"
         })
 final class RestoreCommand extends StoreCommand {
-    @Parameters(paramLabel = "TARGET", description = "Directory of the backups.")
+    @Parameters(paramLabel = "TARGET", description = "Directory that holds the backups.")
     private @Nullable Path target;
 
     @Option(
             names = "--backup",
             paramLabel = "ID",
-            description = "Which one, as backup --list shows it; the newest if not set.")
+            description =
+                    "Backup to restore, as shown by backup --list. Default: the newest backup.")
     private @Nullable String backup;
 
     @Option(
             names = "--as-it-was",
             description =
-                    "Bring back events that were erased or have expired after the backup, too."
-                            + " Without it, erasures and deletions in later backups in TARGET are"
-                            + " applied, except for trims that rely on newer events or snapshots.")
+                    "Also restore events that were erased or expired after the backup. By default,"
+                        + " the command applies the erasures and deletions from later backups in"
+                        + " TARGET, except for trims that rely on newer events or snapshots.")
     private boolean isAsItWas;
 
     RestoreCommand(Host host) {

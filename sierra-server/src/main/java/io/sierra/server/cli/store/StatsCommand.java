@@ -22,17 +22,13 @@ import picocli.CommandLine.Option;
 /** {@code sierradb stats}: shows the contents and the size of a store. */
 @Command(
         name = "stats",
-        description =
-                "Counts segments, events and streams of a store and the bytes of its files, whether"
-                        + " a server has it open or not. Reads indexes, and only the newest segment"
-                        + " of each bucket itself.",
-        footer = {
-            "",
-            "Examples:",
-            "  sierradb stats --dir /var/lib/sierradb",
-            "  sierradb stats --top 50 --json",
-            "Exit codes: 0 done, 1 it failed, 2 wrong usage."
-        })
+        description = {
+            "Show the number of segments, events and streams in a store, and its size on disk.",
+            "The command reads only the indexes and the newest segment of each bucket. You can run"
+                    + " it while a server is running."
+        },
+        exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
+        footer = {"  sierradb stats --dir /var/lib/sierradb", "  sierradb stats --top 50 --json"})
 final class StatsCommand extends StoreCommand {
     private static final String DEFAULT_TOP = "10";
 
@@ -40,10 +36,10 @@ final class StatsCommand extends StoreCommand {
             names = "--top",
             paramLabel = "N",
             defaultValue = DEFAULT_TOP,
-            description = "How many of the largest streams to list; ${DEFAULT-VALUE} if not set.")
+            description = "Number of largest streams to list. Default: ${DEFAULT-VALUE}.")
     private int top;
 
-    @Option(names = "--json", description = "Prints one JSON object.")
+    @Option(names = "--json", description = "Print the result as one JSON object.")
     private boolean json;
 
     StatsCommand(Host host) {

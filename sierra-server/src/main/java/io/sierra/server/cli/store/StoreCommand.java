@@ -19,13 +19,14 @@ public abstract class StoreCommand extends ToolCommand {
     @Option(
             names = {"-d", "--dir"},
             paramLabel = "PATH",
-            description = "Where the data is; as the server finds it if not set.")
+            description = "Data directory. Default: the directory that the server would use.")
     private @Nullable String directory;
 
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description = "The server's configuration file, if it is not where it looks by itself.")
+            description =
+                    "Configuration file of the server, if the file is not in a default location.")
     private @Nullable Path configFile;
 
     protected StoreCommand(Host host) {

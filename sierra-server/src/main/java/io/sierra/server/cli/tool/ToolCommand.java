@@ -10,7 +10,12 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** A subcommand: does one thing, prints the result and ends with an exit code. */
-@Command(mixinStandardHelpOptions = true, versionProvider = Version.class, usageHelpWidth = 100)
+@Command(
+        mixinStandardHelpOptions = true,
+        versionProvider = Version.class,
+        usageHelpWidth = 100,
+        exitCodeListHeading = "%nExit codes:%n",
+        footerHeading = "%nExamples:%n")
 public abstract class ToolCommand implements Callable<Integer> {
     /** Moves the cursor to the upper left and clears the rest. */
     private static final String CLEAR_SCREEN = "\u001b[H\u001b[J";

@@ -12,10 +12,13 @@ final class EventFilter {
     @Option(
             names = "--prefix",
             paramLabel = "TEXT",
-            description = "Only streams whose name begins with this.")
+            description = "Export only streams whose id starts with TEXT.")
     private String prefix = "";
 
-    @Option(names = "--name", paramLabel = "NAME", description = "Only events with this name.")
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "Export only events with this name.")
     private @Nullable String name;
 
     @Option(
@@ -23,21 +26,20 @@ final class EventFilter {
             paramLabel = "TIME",
             converter = Timestamps.Converter.class,
             description =
-                    "Only events of this time or later, like 2024-05-06, 2024-05-06T07:08:09Z,"
-                            + " 2024-05-06T09:08+02:00 or in milliseconds since 1970.")
+                    "Export only events at or after TIME. Write TIME as 2024-05-06,"
+                            + " 2024-05-06T07:08:09Z, 2024-05-06T09:08+02:00 or Unix milliseconds.")
     private long firstMillis;
 
     @Option(
             names = "--to-time",
             paramLabel = "TIME",
             converter = Timestamps.Converter.class,
-            description = "Only events before this time.")
+            description = "Export only events before TIME.")
     private long endMillis = Long.MAX_VALUE;
 
     @Option(
             names = "--users",
-            description =
-                    "Also events of the stream $users, which set users where they are imported.")
+            description = "Also export the system stream $users, which contains the user accounts.")
     private boolean withUsers;
 
     private long ofUsers;

@@ -25,16 +25,17 @@ import picocli.CommandLine.Option;
 /** {@code sierradb export}: writes events of a running server to a file. */
 @Command(
         name = "export",
-        description = "Writes events of a running server as JSON lines, as import reads them.",
+        description = {
+            "Export events from a running server as JSON Lines.",
+            "The import command reads this format."
+        },
+        exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
         footer = {
-            "",
-            "Examples:",
             "  sierradb export --address 127.0.0.1:9090 -o events.jsonl.gz",
             "  sierradb export --stream user-123",
             "  sierradb export --prefix user- --name UserRegistered -o registrations.jsonl",
             "  sierradb export --from-time 2024-05-01 --to-time 2024-06-01",
-            "  sierradb export --name StreamErased -o erased.jsonl",
-            "Exit codes: 0 done, 1 it failed, 2 wrong usage."
+            "  sierradb export --name StreamErased -o erased.jsonl"
         })
 final class ExportCommand extends RemoteCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -43,16 +44,20 @@ final class ExportCommand extends RemoteCommand {
     @Option(
             names = "--stream",
             paramLabel = "ID",
-            description = "Only this stream and its snapshots.")
+            description = "Export only this stream and its snapshots.")
     private @Nullable String stream;
 
     @Option(
             names = "--partition-key",
             paramLabel = "UUID",
-            description = "The stream's key, if it was written with another than its own.")
+            description =
+                    "Partition key of the stream, if the stream does not use its default key.")
     private @Nullable String partitionKey;
 
-    @Option(names = "--partition", paramLabel = "ID|KEY", description = "Only this partition.")
+    @Option(
+            names = "--partition",
+            paramLabel = "ID|KEY",
+            description = "Export only this partition, given as a partition id or a partition key.")
     private @Nullable String partition;
 
     @Mixin private EventFilter filter = new EventFilter();
@@ -60,12 +65,14 @@ final class ExportCommand extends RemoteCommand {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FILE",
-            description = "Where to write; standard output if not set.")
+            description = "Output file. Default: standard output.")
     private @Nullable Path output;
 
     @Option(
             names = "--gzip",
-            description = "Packs the output; so does an output file whose name ends in .gz.")
+            description =
+                    "Compress the output with gzip. An output file whose name ends in .gz is always"
+                            + " compressed.")
     private boolean gzip;
 
     @Override

@@ -12,27 +12,29 @@ import picocli.CommandLine.Parameters;
 /** {@code sierradb import}: appends the events of a file to a running server. */
 @Command(
         name = "import",
-        description = "Appends the events of a file to a running server.",
+        description = {
+            "Import events from a JSON Lines file into a running server.",
+            "Each line is a JSON object with the required fields `stream` and `name`. The optional"
+                + " fields are `payload` and `metadata` (any JSON), `event_id`, `partition_key` and"
+                + " `timestamp` (Unix milliseconds, or a time such as 2024-05-06T07:08:09Z).",
+            "You can import the same file again. The command skips events that are already stored."
+        },
+        exitCodeList = {
+            "0:Success.",
+            "1:The command failed, or a line was invalid or rejected and --skip-bad was not given.",
+            "2:Invalid usage."
+        },
         footer = {
-            "",
-            "One JSON object a line: stream, name, and where wanted timestamp (milliseconds since"
-                    + " 1970, or",
-            "like 2024-05-06T07:08:09Z), payload and metadata (any JSON), event_id, partition_key."
-                    + " The same",
-            "file can be imported again: events that are already there are left as they are.",
-            "",
-            "Examples:",
             "  sierradb import events.jsonl.gz --address 127.0.0.1:9090",
             "  sierradb import events.jsonl --timestamps s",
             "  sierradb import erased.jsonl --erase",
-            "  sierradb export --address old:9090 | sierradb import - --address new:9090",
-            "Exit codes: 0 done, 1 it failed, or a line that --skip-bad would pass over, 2 wrong"
-                    + " usage."
+            "  sierradb export --address old:9090 | sierradb import - --address new:9090"
         })
 final class ImportCommand extends RemoteCommand {
     @Parameters(
             paramLabel = "FILE",
-            description = "JSON lines, packed by gzip or not; - reads standard input.")
+            description =
+                    "JSON Lines file, optionally compressed with gzip. Use `-` for standard input.")
     private String file = ImportInput.STANDARD_INPUT;
 
     @Mixin private ImportOptions options = new ImportOptions();
@@ -41,7 +43,9 @@ final class ImportCommand extends RemoteCommand {
             names = "--retry-seconds",
             paramLabel = "N",
             defaultValue = "30",
-            description = "How long to wait for a server that went away; ${DEFAULT-VALUE}.")
+            description =
+                    "How long to retry after the server becomes unavailable. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private int retrySeconds;
 
     @Override

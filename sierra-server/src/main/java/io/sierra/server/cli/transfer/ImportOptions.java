@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 final class ImportOptions {
     @Option(
             names = "--skip-bad",
-            description = "Goes on after lines that are no events or that the server refuses.")
+            description = "Skip lines that are not valid events or that the server rejects.")
     private boolean skipBad;
 
     @Option(
@@ -15,51 +15,53 @@ final class ImportOptions {
             paramLabel = "UNIT",
             converter = TimestampUnit.Converter.class,
             description =
-                    "What timestamps count that are numbers: s, ms, us or ns. If not set, they are"
-                            + " milliseconds, and a number that can only be seconds is refused.")
+                    "Unit of numeric timestamps: s, ms, us or ns. By default, the unit is ms, and a"
+                            + " number that can only be seconds is rejected.")
     private @Nullable TimestampUnit timestampUnit;
 
     @Option(
             names = "--users",
-            description = "Also sets the users that the file has, as lines of the stream $users.")
+            description = "Also import user accounts from lines of the system stream $users.")
     private boolean withUsers;
 
     @Option(
             names = "--erase",
             description =
-                    "Also erases the events that were erased where the file is from, as its lines"
-                            + " StreamErased tell. Streams must have the same versions here.")
+                    "Also apply the file's StreamErased tombstones, which erase events. The streams"
+                            + " must have the same versions as in the source store.")
     private boolean erases;
 
     @Option(
             names = "--source",
             paramLabel = "WORD",
             description =
-                    "Where lines without event_id are from; the file's name if not set. Equal lines"
-                            + " of two sources are two events.")
+                    "Source name from which the ids of lines without event_id are derived."
+                        + " Identical lines from two sources become two events. Default: the file"
+                        + " name.")
     private @Nullable String source;
 
     @Option(
             names = "--unfinished",
             paramLabel = "START|END",
             description =
-                    "Where groups and processors begin that had events left to handle where the"
-                            + " file is from: START, so that all events come again, or END, so that"
-                            + " those never come. Others go on behind the imported events.")
+                    "Where consumer groups and processors resume if they had unprocessed events in"
+                            + " the source store. START delivers all events again. END skips the"
+                            + " unprocessed events. Consumers that were caught up resume after the"
+                            + " imported events.")
     private OldPositions.@Nullable Unfinished unfinished;
 
     @Option(
             names = "--renumber",
             description =
-                    "Adjusts snapshots if their streams get other versions here, as trimmed streams"
-                            + " do. Without it such a file is refused.")
+                    "Adjust snapshots whose streams get different versions during the import, as"
+                            + " trimmed streams do. Without this option, such a file is rejected.")
     private boolean renumbers;
 
     @Option(
             names = "--append-older",
             description =
-                    "Appends to a stream that has lost events even if its lines are not newer than"
-                            + " its oldest event, and so may have been imported before.")
+                    "Append to a trimmed stream even if the lines are not newer than the stream's"
+                            + " oldest event. Such lines may have been imported before.")
     private boolean appendsOlder;
 
     /** Whether to adjust snapshots to the new versions of their streams. */

@@ -12,7 +12,7 @@ public abstract class RemoteCommand extends ToolCommand {
             names = "--address",
             paramLabel = "HOST:PORT",
             converter = ServerAddress.class,
-            description = "The server; ${DEFAULT-VALUE} if not set.")
+            description = "Address of the server. Default: ${DEFAULT-VALUE}.")
     private HostAndPort address = ServerAddress.DEFAULT;
 
     @Mixin private ServerOptions options = new ServerOptions();

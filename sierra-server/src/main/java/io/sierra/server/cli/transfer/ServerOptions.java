@@ -14,32 +14,36 @@ public final class ServerOptions {
             names = "--user",
             paramLabel = "NAME",
             description =
-                    "Who to log in as at --address. The password is taken from the variable "
+                    "User to log in as. The password is read from the environment variable "
                             + Credentials.VARIABLE
                             + ".")
     private @Nullable String user;
 
-    @Option(names = "--tls", description = "Connects by TLS; so do the next three.")
+    @Option(
+            names = "--tls",
+            description = "Connect with TLS. The options --cacert, --cert and --key imply --tls.")
     private boolean isEncrypted;
 
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
             description =
-                    "Who vouches for the server, in PEM. Without it, the authorities that Java"
-                            + " knows.")
+                    "PEM file of the certificate authorities to trust. Default: the Java trust"
+                            + " store.")
     private @Nullable Path authorities;
 
     @Option(
             names = "--cert",
             paramLabel = "FILE",
-            description = "Certificate of the client in PEM, for a server that wants one.")
+            description = "PEM file with the client certificate, for a server that requires one.")
     private @Nullable Path certificate;
 
     @Option(
             names = "--key",
             paramLabel = "FILE",
-            description = "Key of --cert in PEM, if it is not in the same file.")
+            description =
+                    "PEM file with the private key for --cert, if the key is not in the certificate"
+                            + " file.")
     private @Nullable Path key;
 
     /** Whether any of these options is given. */

@@ -1,0 +1,95 @@
+package io.sierra.server.admin;
+
+import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.cluster.LocalNode;
+import io.sierra.cluster.Node;
+import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.ScrubStatus;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.connection.FrontEndStatus;
+import io.sierra.server.groups.Group;
+import io.sierra.server.groups.GroupText;
+import io.sierra.server.groups.Groups;
+import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.streams.GroupStatus;
+import io.sierra.server.testing.FakeNode;
+import io.sierra.server.testing.SomeCluster;
+import io.sierra.server.testing.TestIdentity;
+import io.sierra.server.tls.TlsContext;
+import io.sierra.server.tls.TlsFiles;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/** Brings nodes into states in which they report their conditional metrics, too. */
+public final class AllMetrics {
+    private AllMetrics() {}
+
+    /** Scrapes a fake cluster node and a node with a disk; returns both pages in one text. */
+    public static String scrape(Path directory) throws Exception {
+        TestIdentity identity = TestIdentity.create(directory, "server");
+        TlsContext tls =
+                TlsContext.of(new TlsFiles(identity.certificate(), identity.key(), null, null));
+        ServerMetrics metrics = new ServerMetrics(List.of("ping"), 1);
+        metrics.loop(0).onFinished(0, 1, /* failed= */ true);
+        metrics.onError("ERR x");
+        FrontEndStatus frontEnd = new FrontEndStatus(metrics, 1, 0, 0, 1, tls);
+        try (FakeNode member = new FakeNode();
+                LocalNode real = LocalNode.open(NodeOptions.in(directory.resolve("store")))) {
+            SomeCluster cluster = new SomeCluster();
+            cluster.conflicts = List.of(new Conflict(1, 2, 3));
+            member.join(cluster.status());
+            member.reportScrub(new ScrubStatus("waiting", 0, 0, 1, 1_000, 0, ""));
+            appendTroubledGroup(real);
+            return pageOf(member, frontEnd) + pageOf(real, frontEnd);
+        }
+    }
+
+    /** Stores a group with a member that hangs in this process, and one that has timed out. */
+    private static void appendTroubledGroup(Node node) {
+        long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
+        Group group =
+                new Group(
+                        new Group.Filter(List.of(), ""),
+                        /* generation= */ 0,
+                        List.of(
+                                new Group.Member(
+                                        UUID.randomUUID(),
+                                        "a",
+                                        0,
+                                        startMillis,
+                                        new Group.Hang("a", 1),
+                                        Set.of())),
+                        Collections.nCopies(
+                                node.partitioning().partitionCount(),
+                                new Group.Share(0, /* owner= */ null)),
+                        new Group.Timeout("b", 1));
+        StreamId stream = Groups.streamOf("g");
+        NewEvent event =
+                new NewEvent(
+                        stream,
+                        Groups.STATE_NAMES.getFirst(),
+                        /* id= */ null,
+                        ExpectedVersion.empty(),
+                        NewEvent.NOW,
+                        GroupText.write(group),
+                        /* metadata= */ new byte[0]);
+        BlockingAppend.to(node, new Command.Append(stream.defaultPartitionKey(), event));
+    }
+
+    private static String pageOf(Node node, FrontEndStatus frontEnd) throws IOException {
+        GroupStatus workers = new GroupStatus(StreamId.of("s"), "g", 0, 0, 0, 0, 0);
+        Page page =
+                new Metrics(node, () -> frontEnd, () -> List.of(workers)).page(/* accept= */ "");
+        return new String(page.body(), StandardCharsets.UTF_8);
+    }
+}

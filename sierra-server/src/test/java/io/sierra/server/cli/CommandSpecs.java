@@ -1,0 +1,32 @@
+package io.sierra.server.cli;
+
+import io.sierra.server.config.Host;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** The definition of the command line, for the generators of the reference manual. */
+public final class CommandSpecs {
+    private CommandSpecs() {}
+
+    /** The command {@code sierradb} with its subcommands. */
+    public static CommandSpec root() {
+        Host host = new Host(Map.of(), Path.of("."), Path.of("."), "Linux", 2);
+        ServerLauncher none =
+                _ -> {
+                    throw new IllegalStateException("nothing is started here");
+                };
+        return CommandLineFactory.create(host, new ServerCommand(host, none, new StopSignal()))
+                .getCommandSpec();
+    }
+
+    /** The long name of the server flag that sets this setting. */
+    public static Optional<String> flagOf(String key) {
+        return Stream.of(ServerFlag.values())
+                .filter(flag -> key.equals(flag.setting()))
+                .map(flag -> flag.names().getLast())
+                .findFirst();
+    }
+}

@@ -1,0 +1,63 @@
+package io.sierra.server.docs;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Builds a Markdown page of the reference from blocks. */
+final class ReferencePage {
+    /**
+     * Code spans, and plain words that are code: flags, variables, paths, settings and commands.
+     */
+    private static final Pattern CODE =
+            Pattern.compile(
+                    "`[^`]+`|(?<![\\w-])(--[a-z][a-z-]*|\\$[a-z]+|~?[\\w.]*/[\\w./]*\\w|\\w+(?:[._=]\\w\\w+)+)(?![\\w-])");
+
+    private final List<String> blocks = new ArrayList<>();
+
+    ReferencePage(String title) {
+        add("# " + title);
+    }
+
+    /** Adds a heading, a paragraph or another block. */
+    void add(String block) {
+        if (!block.isBlank()) {
+            blocks.add(block.strip());
+        }
+    }
+
+    void table(List<String> header, List<List<String>> rows) {
+        List<String> lines =
+                new ArrayList<>(List.of(row(header), "|---".repeat(header.size()) + "|"));
+        rows.forEach(cells -> lines.add(row(cells)));
+        add(String.join("\n", lines));
+    }
+
+    /** Ends the page with a note on its source and compares it with the committed file. */
+    void assertCurrent(String name, String source) {
+        add("---");
+        add("This page is generated from " + source + ". Do not edit it by hand.");
+        GeneratedPage.assertCurrent(
+                Path.of("..", "docs", "reference", name), String.join("\n\n", blocks) + "\n");
+    }
+
+    static String code(String text) {
+        return "`" + text + "`";
+    }
+
+    /** Turns a help text for terminals into Markdown. */
+    static String markUp(String... lines) {
+        return CODE.matcher(String.join(" ", lines))
+                .replaceAll(found ->
+                        Matcher.quoteReplacement(
+                                found.group(1) == null ? found.group() : code(found.group())));
+    }
+
+    private static String row(List<String> cells) {
+        return "| "
+                + String.join(" | ", cells.stream().map(cell -> cell.replace("|", "\\|")).toList())
+                + " |";
+    }
+}
