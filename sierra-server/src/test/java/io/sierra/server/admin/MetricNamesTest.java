@@ -21,6 +21,7 @@ final class MetricNamesTest {
                     "../deploy/grafana/sierradb.json",
                     "../deploy/prometheus/sierradb.rules.yml",
                     "../deploy/prometheus/sierradb.rules.test.yml",
+                    "../docs/operate/monitoring.md",
                     "../docs/reference/metrics.md");
 
     private static final Pattern NAME =

@@ -103,7 +103,7 @@ final class ErrorCatalog {
                             NO,
                             """
                             The user may not run the command, append to the stream or listen on the channel.
-                            A subscription also ends with this error if its connection logs in as another user. See [Security](../operate/security.md).
+                            A subscription also ends with this error if its connection logs in as another user. See [Permissions](../operate/permissions.md).
                             """),
                     new Code(
                             "NOPROTO",
