@@ -25,8 +25,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts all events by name, by EPSUB and EACK through Lettuce. Where it has got to is in one file with the counts, so
- * it can be killed at any time and started again.
+ * Counts all events by name, with EPSUB and EACK through Lettuce. Checkpoints and counts are in one file, so the process
+ * can be killed and restarted at any time.
  *
  * <pre>java -cp 'lib/*' CountEvents.java counts.txt [port]</pre>
  */

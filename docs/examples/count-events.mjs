@@ -1,5 +1,5 @@
-// Counts all events by name, by EPREAD through node-redis. Where it has got to is in one file with the counts, so it
-// can be killed at any time and started again.
+// Counts all events by name, with EPREAD through node-redis. Checkpoints and counts are in one file, so the process
+// can be killed and restarted at any time.
 //
 //   npm install redis
 //   node count-events.mjs counts.txt [port]
@@ -44,9 +44,10 @@ async function follow(client) {
       ...partitions.map(String),
       ...partitions.map((p) => String(state.positions.get(p) ?? 0)),
     ]);
-    if (reply === null) continue; // nothing came for a second
+    if (reply === null) continue; // no event arrived within a second
     for (const event of Object.values(reply).flat()) {
       state.positions.set(event.partition_id, event.partition_sequence + 1);
+      if (event.stream_id.startsWith('$pending-')) continue; // subscriptions skip these records too
       state.counts.set(event.event_name, (state.counts.get(event.event_name) ?? 0) + 1);
     }
     save(state);

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Counts all events by name with nothing but redis-cli (7.0 or newer) and awk. Where it has got to is in one file
-# with the counts, so it can be killed at any time and started again.
+# Counts all events by name with nothing but redis-cli (7.0 or newer) and awk. Checkpoints and counts are in one
+# file, so the process can be killed and restarted at any time.
 #
 #   docs/examples/count-events.sh counts.txt [port]
 set -eu
@@ -20,7 +20,7 @@ rm -f "$state".reply.* "$state".new.*
 reply=$state.reply.$$
 new=$state.new.$$
 while :; do
-  # 0 1 2 … and behind them, in the same order, the sequence that each partition goes on at.
+  # The partition ids, followed by the checkpoint of each partition.
   # shellcheck disable=SC2046
   set -- $(awk -v n="$n" '
     $1 == "position" { at[$2] = $3 }
@@ -31,12 +31,14 @@ while :; do
   fi
   # An event is one line for each field, for example:  9# event_name => "OrderPlaced"
   # A quote or a control character in a name stays as redis-cli writes it.
+  # EPREAD returns the records in $pending- streams. Subscriptions skip them, and so does this script.
   awk '
     $1 == "position" { at[$2] = $3 }
     $1 == "count" { count[substr($0, length($1 $2) + 3)] = $2 }
     $2 == "partition_id" { p = $NF }
     $2 == "partition_sequence" { at[p] = $NF + 1 }
-    $2 == "event_name" { sub(/^[^"]*"/, ""); sub(/"$/, ""); count[$0]++; read++ }
+    $2 == "stream_id" { skip = $4 ~ /^"\$pending-/ }
+    $2 == "event_name" && !skip { sub(/^[^"]*"/, ""); sub(/"$/, ""); count[$0]++; read++ }
     END {
       for (p in at) print "position", p, at[p]
       for (name in count) { print "count", count[name], name; sum += count[name] }

@@ -1,5 +1,5 @@
-"""Counts all events by name, by SUBSCRIBE through redis-py. Where it has got to is in one file with the counts, so it
-can be killed at any time and started again.
+"""Counts all events by name, with SUBSCRIBE through redis-py. Checkpoints and counts are in one file, so the process
+can be killed and restarted at any time.
 
     pip install redis
     python count_events.py counts.txt [port]
@@ -32,7 +32,7 @@ class Counts:
     def add(self, event):
         partition, sequence = event["partition_id"], event["partition_sequence"]
         if sequence < self.positions.get(partition, 0):
-            return  # redis-py has reconnected by itself and subscribed from where it began
+            return  # redis-py reconnected and subscribed from the original checkpoint
         self.positions[partition] = sequence + 1
         self.by_name[event["event_name"]] = self.by_name.get(event["event_name"], 0) + 1
 

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Examples of docs/subscriptions.md that need only redis-cli. They count each event once, though
- * killed while events come in, and started again. {@code docs/examples/run-all.sh} does the same
- * with all examples.
+ * Examples of docs/develop/read-models.md that need only redis-cli. They count each event once,
+ * though killed while events come in, and started again. {@code docs/examples/run-all.sh} does the
+ * same with all examples.
  */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
@@ -152,6 +152,10 @@ class ProjectionExamplesTest {
 
         Writer(InetSocketAddress server) throws IOException {
             client = new RespClient(server);
+            // Writes to $pending-jobs, which polls return and subscriptions skip. Neither counts
+            // it.
+            assertThat(client.call("XGROUP", "CREATE", "jobs", "workers", "0", "MKSTREAM"))
+                    .startsWith("+OK");
             thread.start();
         }
 
