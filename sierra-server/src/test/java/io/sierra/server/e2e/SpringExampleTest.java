@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @SystemTest
 class SpringExampleTest {
     private static final Path EXAMPLE = Path.of("..", "docs", "examples", "SpringEvents.java");
-    private static final Path DOCUMENT = Path.of("..", "docs", "protocol.md");
+    private static final Path DOCUMENT = Path.of("..", "docs", "develop", "redis-libraries.md");
     private static final Pattern EXCERPT = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
     @ParameterizedTest

@@ -11,37 +11,59 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Commands in docs/subscriptions.md work, and its excerpts are parts of the examples. */
+/**
+ * The commands in docs/develop and the protocol reference work, and the excerpts on these pages are
+ * parts of docs/examples.
+ *
+ * <p>In a {@code text} block, a command is a line that begins with a word in capitals. In a block
+ * with prompts, a command follows {@code "> "}, and the lines after it show its reply.
+ */
 @IntegrationTest
 class SubscriptionsDocumentTest {
-    private static final Path DOCUMENT = Path.of("..", "docs", "subscriptions.md");
-    private static final Path EXAMPLES = Path.of("..", "docs", "examples");
+    private static final Path DOCS = Path.of("..", "docs");
     private static final Pattern BLOCK =
             Pattern.compile("^```(\\w*)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
-    private static final Pattern COMMAND = Pattern.compile("(ESUB|EPSUB|EACK|EREAD|EPREAD) .*");
+    private static final Pattern COMMAND = Pattern.compile("[A-Z]+( .*)?");
+    private static final Pattern FIELD = Pattern.compile(".*\\d# (\\w+) => (.+)");
+    private static final Pattern EXAMPLE_LINK = Pattern.compile("\\]\\(\\.\\./(examples/[^)]+)\\)");
+    private static final String PROMPT = "> ";
+    private static final String ERROR = "(error) ";
+    private static final Set<String> VARYING_FIELDS = Set.of("event_id", "timestamp");
+    private static final Set<String> SOURCE_LANGUAGES = Set.of("sh", "java", "python", "js");
 
-    private static final Map<String, String> EXAMPLE_IN =
-            Map.of(
-                    "sh", "count-events.sh",
-                    "java", "CountEvents.java",
-                    "python", "count_events.py",
-                    "js", "count-events.mjs");
+    /** Pages whose first Python block stands alone and is not an excerpt. */
+    private static final Set<String> WITH_SNIPPET =
+            Set.of("redis-libraries.md", "redis-streams.md", "protocol.md");
 
-    private record Block(String language, String text) {}
+    /** A fenced block, and the text of its page before it. */
+    private record Block(String language, String text, String before) {}
+
+    private record Example(String command, List<String> output) {}
 
     @Test
     void everyCommandWorks() throws IOException {
-        List<String> commands =
-                blocks().stream()
-                        .filter(block -> block.language.isEmpty())
-                        .flatMap(block -> block.text.lines())
-                        .filter(line -> COMMAND.matcher(line).matches())
-                        .toList();
+        List<String> commands = new ArrayList<>();
+        try (RealServer server = new RealServer()) {
+            for (Path page : pages()) {
+                try (RespClient client = server.connect()) {
+                    client.call("HELLO", "3");
+                    String id = "";
+                    for (Example example : examples(page)) {
+                        Reply reply = run(client, example.command.replace("<id>", id));
+                        check(page, example, reply);
+                        id = example.command.matches("EP?SUB .*") ? reply.text() : id;
+                        commands.add(example.command);
+                    }
+                }
+            }
+        }
+
         assertThat(commands)
                 .contains(
                         "ESUB user-123",
@@ -55,38 +77,110 @@ class SubscriptionsDocumentTest {
                         "EPSUB * FROM 1000 WINDOW 100",
                         "EPSUB 5 FROM 100 WINDOW 50",
                         "EPSUB 1,2,3 FROM MAP 1=100 2=200 DEFAULT 0 WINDOW 500",
-                        "EACK <id> 1000")
+                        "EACK <id> 1000",
+                        "EXEC")
                 .anyMatch(line -> line.startsWith("EREAD"))
                 .anyMatch(line -> line.startsWith("EPREAD"));
+    }
 
-        try (RealServer server = new RealServer();
-                RespClient client = server.connect()) {
-            client.call("HELLO", "3");
-            String id = "";
-            for (String command : commands) {
-                client.send(CommandWords.of(command.replace("<id>", id)));
-                Reply reply = Reply.read(client);
-                while (reply.type() == '>') {
-                    reply = Reply.read(client);
+    @Test
+    void excerptsAreInTheExampleLinkedBeforeThem() throws IOException {
+        List<String> languages = new ArrayList<>();
+        for (Path page : pages()) {
+            boolean snippet = WITH_SNIPPET.contains(page.getFileName().toString());
+            for (Block block : blocks(page)) {
+                if (snippet && block.language.equals("python")) {
+                    snippet = false;
+                } else if (SOURCE_LANGUAGES.contains(block.language)) {
+                    List<String> links =
+                            EXAMPLE_LINK
+                                    .matcher(block.before)
+                                    .results()
+                                    .map(r -> r.group(1))
+                                    .toList();
+                    assertThat(links).as("%s: source of %s", page, block.text).isNotEmpty();
+                    assertThat(stripped(Files.readString(DOCS.resolve(links.getLast()))))
+                            .as("%s: %s", page, links.getLast())
+                            .containsSequence(stripped(block.text));
+                    languages.add(block.language);
                 }
-                assertThat(reply.isError()).as("%s: %s", command, reply).isFalse();
-                id = command.contains("SUB ") ? reply.text() : id;
+            }
+        }
+        assertThat(languages).containsAll(SOURCE_LANGUAGES);
+    }
+
+    private static Reply run(RespClient client, String command) throws IOException {
+        client.send(CommandWords.of(command));
+        if (command.matches("P?SUBSCRIBE .*")) {
+            client.send("PING"); // These commands reply only with pushes, unless they fail.
+        }
+        Reply reply = Reply.read(client);
+        while (reply.type() == '>') {
+            reply = Reply.read(client);
+        }
+        return reply;
+    }
+
+    private static void check(Path page, Example example, Reply reply) {
+        String description = "%s: %s: %s".formatted(page, example.command, reply);
+        String first = example.output.isEmpty() ? "" : example.output.getFirst();
+        assertThat(flatten(reply).anyMatch(Reply::isError))
+                .as(description)
+                .isEqualTo(first.startsWith(ERROR));
+        if (first.startsWith(ERROR) || COMMAND.matcher(first).matches()) {
+            assertThat(reply.text())
+                    .as(description)
+                    .startsWith(first.replace(ERROR, "").replace(" ...", ""));
+        }
+        for (String line : example.output) {
+            Matcher field = FIELD.matcher(line);
+            if (field.matches() && !VARYING_FIELDS.contains(field.group(1))) {
+                assertThat(valuesOf(field.group(1), reply))
+                        .as(description)
+                        .contains(field.group(2));
             }
         }
     }
 
-    @Test
-    void excerptsAreInTheExamples() throws IOException {
-        List<Block> excerpts =
-                blocks().stream().filter(b -> EXAMPLE_IN.containsKey(b.language)).toList();
-        assertThat(excerpts.stream().map(Block::language)).containsAll(EXAMPLE_IN.keySet());
+    /** The values of a field anywhere in the reply, as redis-cli prints them. */
+    private static Stream<String> valuesOf(String field, Reply reply) {
+        return flatten(reply)
+                .filter(part -> part.type() == '%' && part.map().containsKey(field))
+                .map(part -> printed(part.get(field)));
+    }
 
-        for (Block excerpt : excerpts) {
-            Path example = EXAMPLES.resolve(EXAMPLE_IN.get(excerpt.language));
-            assertThat(stripped(Files.readString(example)))
-                    .as("%s", example)
-                    .containsSequence(stripped(excerpt.text));
+    private static String printed(Reply value) {
+        return switch (value.type()) {
+            case ':' -> "(integer) " + value.text();
+            case '#' -> "(" + value.bool() + ")";
+            case '$' -> '"' + value.text().replace("\"", "\\\"") + '"';
+            default -> value.text();
+        };
+    }
+
+    private static Stream<Reply> flatten(Reply reply) {
+        return Stream.concat(
+                Stream.of(reply),
+                reply.elements().stream().flatMap(SubscriptionsDocumentTest::flatten));
+    }
+
+    private static List<Example> examples(Path page) throws IOException {
+        List<Example> examples = new ArrayList<>();
+        for (Block block : blocks(page)) {
+            if (!block.language.equals("text")) {
+                continue;
+            }
+            for (String line : block.text.lines().toList()) {
+                if (line.startsWith(PROMPT)) {
+                    examples.add(new Example(line.substring(PROMPT.length()), new ArrayList<>()));
+                } else if (block.text.startsWith(PROMPT)) {
+                    examples.getLast().output.add(line);
+                } else if (COMMAND.matcher(line).matches()) {
+                    examples.add(new Example(line, List.of()));
+                }
+            }
         }
+        return examples;
     }
 
     /** Removes indentation, which differs because an excerpt begins at the left. */
@@ -94,12 +188,21 @@ class SubscriptionsDocumentTest {
         return text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
     }
 
-    private static List<Block> blocks() throws IOException {
-        List<Block> blocks = new ArrayList<>();
-        Matcher matcher = BLOCK.matcher(Files.readString(DOCUMENT));
-        while (matcher.find()) {
-            blocks.add(new Block(matcher.group(1), matcher.group(2)));
+    private static List<Path> pages() throws IOException {
+        try (Stream<Path> guides = Files.list(DOCS.resolve("develop"))) {
+            return Stream.concat(
+                            guides.sorted(),
+                            Stream.of("reference/protocol.md", "reference/redis-compatibility.md")
+                                    .map(DOCS::resolve))
+                    .toList();
         }
-        return blocks;
+    }
+
+    private static List<Block> blocks(Path page) throws IOException {
+        String text = Files.readString(page);
+        return BLOCK.matcher(text)
+                .results()
+                .map(r -> new Block(r.group(1), r.group(2), text.substring(0, r.start())))
+                .toList();
     }
 }

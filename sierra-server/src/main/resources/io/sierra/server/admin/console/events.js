@@ -1,6 +1,6 @@
 import {text} from './resp.js';
 
-/** An event of a reply or a push, with the names that docs/protocol.md has. */
+/** An event of a reply or a push, with the names that docs/reference/protocol.md has. */
 export function eventOf(map) {
     map.stream_id = text(map.stream_id);
     map.event_name = text(map.event_name);

@@ -1,4 +1,4 @@
-/** The protocol of SierraDB's clients, RESP3: what docs/protocol.md calls a bulk string is bytes. */
+/** The protocol of SierraDB's clients, RESP3: what docs/reference/protocol.md calls a bulk string is bytes. */
 
 import {readEvent} from './event-reader.js';
 
