@@ -23,20 +23,27 @@ public final class CommandHelp {
     }
 
     private static String joined(List<ArgumentSpec> arguments, String separator) {
-        return arguments.stream().map(CommandHelp::form).collect(Collectors.joining(separator));
+        return arguments.stream().map(CommandHelp::syntax).collect(Collectors.joining(separator));
     }
 
-    private static String form(ArgumentSpec argument) {
+    /** The syntax of an argument, such as {@code [COUNT <count>]}. */
+    public static String syntax(ArgumentSpec argument) {
+        boolean isOptional = argument.flags().contains("optional");
         String token = argument.token() == null ? "" : argument.token();
         String value =
                 switch (argument.type()) {
                     case "pure-token" -> "";
-                    case "oneof" -> joined(argument.arguments(), "|");
+                    case "oneof" -> {
+                        String choices = joined(argument.arguments(), " | ");
+                        yield isOptional && token.isEmpty() ? choices : "(" + choices + ")";
+                    }
                     case "block" -> joined(argument.arguments(), " ");
                     default -> "<" + argument.name() + ">";
                 };
         String form = (token + ' ' + value).strip();
-        String all = argument.flags().contains("multiple") ? form + " …" : form;
-        return argument.flags().contains("optional") ? "[" + all + "]" : all;
+        if (argument.flags().contains("multiple")) {
+            form = argument.type().equals("block") ? "(" + form + ") …" : form + " …";
+        }
+        return isOptional ? "[" + form + "]" : form;
     }
 }

@@ -13,10 +13,14 @@ import org.jspecify.annotations.Nullable;
 /** Every command that the server answers, as {@code commands.json} lists them. */
 public final class CommandTable {
     private static final String RESOURCE = "commands.json";
+    private static final String FIRST_RELEASE = "0.1.0";
 
     private final Map<String, CommandSpec> commands = new LinkedHashMap<>();
+    private final Map<String, String> releases;
 
-    private CommandTable(List<CommandSpec> commands) {
+    /** Takes the commands, and by name the release of each that is newer than the first release. */
+    CommandTable(List<CommandSpec> commands, Map<String, String> releases) {
+        this.releases = releases;
         for (CommandSpec command : commands) {
             this.commands.put(command.name(), command);
         }
@@ -28,7 +32,7 @@ public final class CommandTable {
             if (resource == null) {
                 throw new IllegalStateException(RESOURCE + " is missing on the class path");
             }
-            return new CommandTable(CommandTableReader.read(resource));
+            return CommandTableReader.read(resource);
         } catch (IOException e) {
             throw new UncheckedIOException(RESOURCE + " cannot be read", e);
         }
@@ -46,6 +50,11 @@ public final class CommandTable {
         }
         CommandSpec parent = commands.get(lowerCase.substring(0, bar));
         return parent == null ? null : findBelow(parent, lowerCase.substring(bar + 1));
+    }
+
+    /** The release that added a command. A subcommand has the release of its command. */
+    public String since(CommandSpec command) {
+        return releases.getOrDefault(command.name().split("\\|", 2)[0], FIRST_RELEASE);
     }
 
     /** The names of all commands, in the same order as {@link #all}. */

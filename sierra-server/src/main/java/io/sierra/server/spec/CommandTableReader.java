@@ -16,16 +16,18 @@ import java.util.Map;
  */
 final class CommandTableReader {
     private final JsonParser json;
+    private final Map<String, String> releases = new HashMap<>();
 
     private CommandTableReader(JsonParser json) {
         this.json = json;
     }
 
-    static List<CommandSpec> read(InputStream in) throws IOException {
+    static CommandTable read(InputStream in) throws IOException {
         try (JsonParser json = new JsonFactory().createParser(in)) {
             json.nextToken();
             CommandTableReader reader = new CommandTableReader(json);
-            return reader.list(reader::command);
+            List<CommandSpec> commands = reader.list(reader::command);
+            return new CommandTable(commands, reader.releases);
         }
     }
 
@@ -81,7 +83,7 @@ final class CommandTableReader {
             boolean isList = json.nextToken() == JsonToken.START_ARRAY;
             switch (name) {
                 case "arguments" -> fields.arguments = list(this::argument);
-                case "subcommands" -> fields.subcommands = list(this::command);
+                case "subcommands" -> fields.subcommands = list(() -> specOf(fields()));
                 default -> {
                     if (isList) {
                         fields.words.put(name, list(json::getText));
@@ -96,6 +98,15 @@ final class CommandTableReader {
 
     private CommandSpec command() throws IOException {
         Fields fields = fields();
+        String since = fields.scalars.remove("since");
+        CommandSpec command = specOf(fields);
+        if (since != null) {
+            releases.put(command.name(), since);
+        }
+        return command;
+    }
+
+    private static CommandSpec specOf(Fields fields) throws IOException {
         CommandSpec command =
                 new CommandSpec(
                         fields.text("name", ""),

@@ -13,8 +13,6 @@ import java.util.Objects;
  * that keys and texts are bulk strings and that flags are simple ones, and aborts otherwise.
  */
 public final class CommandReplies {
-    private static final String SINCE = "0.1.0";
-
     private final CommandTable table;
 
     /** Replies about the commands of {@code table}. */
@@ -91,7 +89,7 @@ public final class CommandReplies {
         infos(subcommandsOf(command), writer);
     }
 
-    private static void docs(Collection<CommandSpec> commands, RespWriter writer) {
+    private void docs(Collection<CommandSpec> commands, RespWriter writer) {
         writer.mapHeader(commands.size());
         for (CommandSpec command : commands) {
             writer.bulk(command.name());
@@ -99,12 +97,12 @@ public final class CommandReplies {
         }
     }
 
-    private static void docs(CommandSpec command, RespWriter writer) {
+    private void docs(CommandSpec command, RespWriter writer) {
         boolean hasArguments = !command.arguments().isEmpty();
         boolean hasSubcommands = !command.subcommands().isEmpty();
         writer.mapHeader(4 + (hasArguments ? 1 : 0) + (hasSubcommands ? 1 : 0));
         text("summary", command.summary(), writer);
-        text("since", SINCE, writer);
+        text("since", table.since(command), writer);
         text("group", command.group(), writer);
         text("complexity", command.complexity(), writer);
         if (hasArguments) {

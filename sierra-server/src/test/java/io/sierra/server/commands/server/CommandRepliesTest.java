@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** redis-cli aborts if a string here is of another kind than in Redis. */
@@ -60,6 +61,23 @@ class CommandRepliesTest {
                         "EVENT_ID",
                         "PARTITION_KEY",
                         "TIMESTAMP");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"eappend, 0.1.0", "client|kill, 0.1.0", "etrim, 0.2.0", "xgroup|create, 0.2.0"})
+    void docs_nameTheReleaseThatAddedTheCommand(String name, String release) {
+        ReplyNode docs =
+                ReplyNode.of(writer -> replies.docs(List.of(name), writer), RespVersion.RESP3);
+
+        assertThat(docs.children().getLast().entries())
+                .containsEntry("since", new ReplyNode('$', release, List.of()));
+    }
+
+    @Test
+    void since_isStatedByEveryCommandAfterTheFirstRelease() {
+        assertThat(table.all().stream().filter(command -> table.since(command).equals("0.1.0")))
+                .as("commands of 0.1.0; a new command needs \"since\" in commands.json")
+                .hasSize(64);
     }
 
     @Test
