@@ -1,0 +1,39 @@
+package io.sierra.server.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.spec.CommandTable;
+import io.sierra.server.testing.RealServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The command reference matches its sources, and its examples show the server's real replies. */
+class CommandPagesTest {
+    private static final Path PAGES = Path.of("..", "docs", "reference", "commands");
+
+    private final CommandTable table = CommandTable.load();
+
+    @Test
+    void pages_areCurrent() throws IOException {
+        Map<String, String> pages;
+        try (RealServer server = new RealServer()) {
+            pages =
+                    new CommandPages(table, source -> CommandExample.run(server.address(), source))
+                            .generate();
+        }
+
+        assertThat(table.names())
+                .as("commands without a text in sierra-server/src/docs/commands")
+                .allMatch(name -> pages.containsKey(name + ".md"));
+        pages.forEach((name, content) -> GeneratedPage.assertCurrent(PAGES.resolve(name), content));
+        try (Stream<Path> files = Files.list(PAGES)) {
+            assertThat(files.filter(file -> !pages.containsKey(String.valueOf(file.getFileName()))))
+                    .as("pages that belong to no command; delete them")
+                    .isEmpty();
+        }
+    }
+}
