@@ -103,7 +103,8 @@ public final class Access implements AutoCloseable {
         if (!isProtected && !address.isLoopbackAddress() && accounts.everybody().user().isOpen()) {
             LOG.warn(
                     "every client that reaches this server may read and write everything: there is"
-                            + " no password, and protected mode is off (docs/security.md)");
+                            + " no password, and protected mode is off"
+                            + " (docs/operate/security.md)");
         }
     }
 

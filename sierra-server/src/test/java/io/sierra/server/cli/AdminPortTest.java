@@ -39,7 +39,7 @@ final class AdminPortTest {
         return SettingsLoader.load(host, null, flags).settings();
     }
 
-    /** Servers on one machine, started as docs/cluster.md and docs/operations.md say. */
+    /** Servers on one machine, started as in docs/operate/cluster.md. */
     @Test
     void serversOfOneMachine_getPortsThatNoneOfThemWants() throws Exception {
         Set<Integer> ports = new HashSet<>();

@@ -144,7 +144,7 @@ function partitionsOf(fields) {
     return [...partitions.values()];
 }
 
-/** The numbers that docs/operations.md says to look at. */
+/** The numbers that docs/operate/monitoring.md recommends monitoring. */
 function notesOf(fields, number, nodes) {
     const notes = nodes.flatMap((node) => {
         const refusal = fields.get(`cluster_refusal_${node.id}`);
