@@ -93,6 +93,7 @@ final class ExpiryConsoleTest {
         browser.click("dialog button[type=button]");
         browser.click(".timeline .trim");
         browser.await("dialog", "Nothing goes.");
+        browser.type("dialog [name=number]", "-1"); // must not block the form once it is hidden
         choose("dialog select", "all");
         assertThat(browser.textOf("dialog"))
                 .contains("versions 3 to 5", "snapshots")
@@ -119,6 +120,22 @@ final class ExpiryConsoleTest {
 
         browser.type("dialog [name=number]", "5");
         assertThat(browser.textOf("dialog button.main:enabled")).isEqualTo("Trim 5 events");
+    }
+
+    @Test
+    void mistypedPattern_submittedTwice_opensOneDialogWithAWarning() {
+        browser.open(server.page() + "#/retention");
+        browser.await(".empty:not([hidden])", "No rules");
+        browser.type(".rule [name=pattern]", "grösse*");
+        choose(".rule select", "forever");
+
+        browser.evaluate(
+                "(b => { b.click(); b.click(); })(document.querySelector('.rule button'))");
+
+        browser.await("dialog .unmatched", "no existing stream");
+        browser.type("dialog input", "grösse*");
+        browser.click("dialog button.main");
+        browser.await("body:not(:has(dialog)) tbody", "grösse*");
     }
 
     @Test

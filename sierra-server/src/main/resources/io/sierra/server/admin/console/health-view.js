@@ -155,7 +155,8 @@ function notesOf(fields, number, nodes) {
         notes.push(`The cluster has not begun: it waits for node ${fields.get('cluster_waits_for').replaceAll('+', ', ')}.`);
     }
     if (fields.get('aof_last_write_status') !== 'ok') {
-        notes.push('A bucket takes no appends.');
+        const reasons = new Set(numbered(fields, 'bucket_').flatMap(({reason}) => reason ?? []));
+        notes.push(`A bucket takes no appends${reasons.size > 0 ? `: ${[...reasons].join('; ')}` : ''}.`);
     }
     if (number('scrub_findings') > 0) {
         notes.push(`There is damage: ${fields.get('scrub_last_finding')}`);

@@ -29,12 +29,13 @@ export class RetentionView {
     #problem = element('div', {});
     #form;
     #known = [];
+    #isPreviewing = false;
 
     constructor(session) {
         this.#session = session;
         this.#form = element('form', {class: 'rule', hidden: true, 'aria-label': 'New rule', submit: (event) => {
             event.preventDefault();
-            this.#showFailureOf(this.#askToAdd());
+            this.#preview(() => this.#askToAdd());
         }}, field('Stream, or a prefix and *', this.#pattern), field('Keep', this.#kind), this.#countField,
             element('button', {}, 'Add rule …'));
         this.element = element('section', {class: 'page', 'aria-labelledby': 'retention-title'},
@@ -53,9 +54,21 @@ export class RetentionView {
         this.#repetition.stop();
     }
 
-    #showFailureOf(asking) {
-        this.#problem.replaceChildren();
-        asking.catch((problem) => this.#problem.replaceChildren(failure(problem)));
+    /** A dry run can be slow, so clicks are ignored until its dialog opens. */
+    async #preview(openDialog) {
+        if (this.#isPreviewing) {
+            return;
+        }
+        this.#isPreviewing = true;
+        this.#problem.replaceChildren(element('p', {class: 'said', role: 'status'}, 'Running the dry run …'));
+        try {
+            await openDialog();
+            this.#problem.replaceChildren();
+        } catch (problem) {
+            this.#problem.replaceChildren(failure(problem));
+        } finally {
+            this.#isPreviewing = false;
+        }
     }
 
     #showKind() {
@@ -79,7 +92,7 @@ export class RetentionView {
             this.#form.hidden = false;
             this.#rules.show(this.#known.map((rule) => [element('bdi', {}, rule.pattern), keptBy(rule),
                 rule.gone === null ? '' : count(rule.gone), rule.oldest === null ? '' : time(rule.oldest),
-                element('button', {type: 'button', class: 'link', click: () => this.#showFailureOf(this.#askToRemove(rule.pattern))}, 'Remove …')]));
+                element('button', {type: 'button', class: 'link', click: () => this.#preview(() => this.#askToRemove(rule.pattern))}, 'Remove …')]));
             await this.#showUntrimmed();
         } catch (problem) {
             this.#said.replaceChildren(failure(problem, () => this.#look()));
@@ -107,6 +120,8 @@ export class RetentionView {
             element('p', {}, named(pattern), ` is to keep ${keptBy(rule)}`, earlier ? `, and no longer ${keptBy(earlier)}.` : '.',
                 rule.keep === 'forever' ? '' : ' All other events go, also those that are there now, and cannot be brought back.'),
             previewOf(preview, rule),
+            preview.matched === 0 && preview.complete
+                ? element('p', {class: 'warning unmatched'}, 'The policy would apply to no existing stream. Check the pattern.') : null,
             upgradeNote(this.#known.length === 0),
             field('The pattern, to confirm', typed)], async () => {
             await this.#session.call('ERETAIN', pattern, ...isForAll ? ['ALL'] : [], ...words);

@@ -48,6 +48,7 @@ export class TrimButton {
             const going = isBeyondEnd ? 0 : before() - first;
             const events = counted(going, 'event');
             numberField.hidden = isAll;
+            number.disabled = isAll; // a hidden field with an invalid value would block the form
             numberField.firstChild.textContent = extent.value === 'keep' ? 'Events to keep' : 'First version to keep';
             loss.className = isBeyondEnd ? 'warning' : '';
             loss.replaceChildren(...isBeyondEnd ? [`The stream ends at version ${end - 1}. Enter a version, not a timestamp.`]
