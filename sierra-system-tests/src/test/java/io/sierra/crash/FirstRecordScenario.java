@@ -20,6 +20,9 @@ final class FirstRecordScenario implements AutoCloseable {
     /** Release that knows both, and stores them without asking the other nodes. */
     private static final String WITHOUT_PROPOSALS = "f8244ad8";
 
+    /** The previous release, 0.2.0. It trims, but its tombstones record no time. */
+    private static final String WITHOUT_TRIM_TIMES = "6e0bf516";
+
     /** Enough streams for each node to lead some of them. */
     private static final int STREAMS = 24;
 
@@ -40,6 +43,7 @@ final class FirstRecordScenario implements AutoCloseable {
     static void run(Run run) throws IOException, InterruptedException {
         Path withoutFeatures = Release.build(run.home(), WITHOUT_FEATURES);
         Path withoutProposals = Release.build(run.home(), WITHOUT_PROPOSALS);
+        Path withoutTrimTimes = Release.build(run.home(), WITHOUT_TRIM_TIMES);
         try (FirstRecordScenario scenario = new FirstRecordScenario(run, withoutFeatures)) {
             scenario.besideReleaseWithoutFeatures(withoutFeatures);
         }
@@ -50,7 +54,7 @@ final class FirstRecordScenario implements AutoCloseable {
             scenario.afterAnOrderThatCameTooEarly(withoutProposals);
         }
         try (FirstRecordScenario scenario = new FirstRecordScenario(run, withoutProposals)) {
-            scenario.besideReleaseWithoutExpiry(withoutProposals);
+            scenario.besideReleaseWithoutExpiry(withoutProposals, withoutTrimTimes);
         }
     }
 
@@ -118,7 +122,8 @@ final class FirstRecordScenario implements AutoCloseable {
         run.say("%s: confirms, and erases on while a node is down", WITHOUT_PROPOSALS);
     }
 
-    private void besideReleaseWithoutExpiry(Path release) throws IOException, InterruptedException {
+    private void besideReleaseWithoutExpiry(Path release, Path previous)
+            throws IOException, InterruptedException {
         ClusterNode first = cluster.nodes().getFirst();
         ClusterNode last = cluster.nodes().getLast();
         begin();
@@ -133,15 +138,49 @@ final class FirstRecordScenario implements AutoCloseable {
         requireText(call(first, "ERETAIN", "größe-*", "EVENTS", 1), refusal);
         requireFeature("expired", false);
 
-        restart(last, run.home());
+        restart(last, previous);
         requireText(awaitSuccess(first, "ETRIM", stream(0), "KEEP", 1), "first_version");
         requireFeature("expired", true);
-        stop(last);
-        last.use(release);
-        last.launch();
+        deleteThroughBothReleases(first, last);
+        ClusterNode upgraded = cluster.nodes().get(1);
+        stop(upgraded);
+        upgraded.use(release);
+        upgraded.launch();
         Violation.unless(
-                !last.server().awaitReady(), "the old program opens a store that has trimmed");
+                !upgraded.server().awaitReady(), "the old program opens a store that has trimmed");
         run.say("%s: takes part until the first order to trim", WITHOUT_PROPOSALS);
+    }
+
+    /** Each release reads the tombstones and policies of the other, whichever node leads. */
+    private void deleteThroughBothReleases(ClusterNode current, ClusterNode previous)
+            throws InterruptedException {
+        var _ = awaitSuccess(current, "ERETAIN", "days-*", "DAYS", 1);
+        var _ = awaitSuccess(previous, "ERETAIN", "events-*", "EVENTS", 1);
+        for (int i = 0; i < STREAMS; i++) {
+            String stream = "device-" + i;
+            ClusterNode writer = i % 2 == 0 ? current : previous;
+            for (int millis : new int[] {1000, 5000, 3000, 6000}) {
+                var _ = awaitSuccess(writer, "EAPPEND", stream, "Measured", "TIMESTAMP", millis);
+            }
+            var _ = awaitSuccess(writer, "XTRIM", stream, "MINID", "5000-2");
+            var _ = awaitSuccess(writer, "EERASE", stream, 3, 3);
+            var _ = awaitSuccess(current, "XTRIM", stream, "MINID", "5000-2");
+            requireText(awaitSuccess(current, "XREAD", "STREAMS", stream, "5000-1"), "3000-2");
+            for (ClusterNode reader : List.of(current, previous)) {
+                String entries = awaitSuccess(reader, "XRANGE", stream, "-", "+").toString();
+                Violation.unless(
+                        entries.contains("3000-2")
+                                && entries.contains("erased")
+                                && !entries.contains("5000-1"),
+                        "%s reads %s as %s",
+                        reader,
+                        stream,
+                        entries);
+            }
+        }
+        requireText(awaitSuccess(current, "ERETAIN"), "events-*");
+        requireText(awaitSuccess(previous, "ERETAIN"), "days-*");
+        run.say("%s: trims and erases beside this version", WITHOUT_TRIM_TIMES);
     }
 
     /** Follows the manual's way out: the old nodes have stored the order as any other event. */

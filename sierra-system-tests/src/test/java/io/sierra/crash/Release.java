@@ -8,7 +8,7 @@ import java.nio.file.StandardCopyOption;
 /** The program of an older commit, built once and kept in the user's cache. */
 final class Release {
     /** Releases before this version that have clusters, separated by commas. */
-    static final String WITH_CLUSTERS = "01e81964,f8244ad8";
+    static final String WITH_CLUSTERS = "01e81964,f8244ad8,6e0bf516";
 
     private static final String JAR = "sierra-server/target/sierra-server.jar";
 
