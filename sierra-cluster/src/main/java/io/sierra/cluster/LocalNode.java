@@ -43,7 +43,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
@@ -97,6 +99,7 @@ public final class LocalNode implements Node {
         this.remote = around == null ? null : around.remote();
         if (remote != null) {
             remote.answerAgesBy(ages::agedEnd);
+            remote.answerClockJumpBy(ages.watch()::jumpMillis);
         }
         this.subscriptions =
                 new Subscriptions(
@@ -312,6 +315,22 @@ public final class LocalNode implements Node {
         long end =
                 remote == null ? ages.agedEnd(partitionId, age) : remote.agedEnd(partitionId, age);
         return Math.min(end, reader.watermark(partitionId));
+    }
+
+    @Override
+    public Map<Integer, Long> clockJumps() {
+        Map<Integer, Long> jumps = new TreeMap<>();
+        jumps.put(index(), ages.watch().jumpMillis());
+        ClusterStatus status = clusterStatus();
+        if (remote != null && status != null) {
+            for (ClusterStatus.Member member : status.nodes()) {
+                if (member.isUp() && member.index() != index()) {
+                    jumps.put(member.index(), remote.clockJumpOn(member.index()));
+                }
+            }
+        }
+        jumps.values().removeIf(millis -> millis == 0);
+        return jumps;
     }
 
     @Override

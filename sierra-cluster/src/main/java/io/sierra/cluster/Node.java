@@ -15,6 +15,7 @@ import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
@@ -172,6 +173,14 @@ public interface Node extends AutoCloseable {
      */
     default long agedEnd(int partitionId, Duration age) throws IOException {
         return 0;
+    }
+
+    /**
+     * The unconfirmed clock jumps in milliseconds, by node index. Nodes that are down, do not
+     * answer or run 0.2.0 are omitted. Blocks.
+     */
+    default Map<Integer, Long> clockJumps() {
+        return Map.of();
     }
 
     /** Whether this node leads a partition, as far as it knows. */

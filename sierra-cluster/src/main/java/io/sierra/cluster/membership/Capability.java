@@ -15,7 +15,8 @@ public enum Capability {
     ENTRY_TIMES(Protocol.WITH_ENTRY_TIMES, "XADD"),
     SET_ASIDE(Protocol.WITH_SET_ASIDE, "EGROUP MAXDELIVERIES"),
     STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "groups of workers on a stream"),
-    TRIM_TIMES(Protocol.WITH_TRIM_TIMES, "exact placement of the ids of trimmed entries");
+    TRIM_TIMES(Protocol.WITH_TRIM_TIMES, "exact placement of the ids of trimmed entries"),
+    CLOCK_JUMPS(Protocol.WITH_CLOCK_JUMPS, "clock warnings of other nodes in ERETAIN");
 
     private final int protocol;
     private final String title;

@@ -22,6 +22,7 @@ import java.util.Set;
  *         groups of partitions set events aside
  *         nodes tell where the life of a stream begins
  *       7 nodes report the latest trimmed time of a stream
+ *         nodes report an unconfirmed jump of their clock
  * </pre>
  *
  * <p>A message, or something that is stored for other nodes to read, that is newer than version 1
@@ -77,6 +78,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version in which nodes report the latest trimmed time of a stream. */
     static final int WITH_TRIM_TIMES = 7;
+
+    /** First version in which nodes report an unconfirmed jump of their clock. */
+    static final int WITH_CLOCK_JUMPS = 7;
 
     /** Protocol of this program. */
     public static final Protocol OWN = new Protocol(7, 1);

@@ -32,6 +32,7 @@ sealed interface Question {
     int LIFE_START = 24;
     int AGED_END = 20;
     int TRIM_HISTORY = 26;
+    int CLOCK_JUMP = 27;
 
     /**
      * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text. They have their own
@@ -213,8 +214,22 @@ sealed interface Question {
         }
     }
 
+    /** The unconfirmed jump of a node's clock in milliseconds; 0 if there is none. */
+    record ClockJump() implements Question {
+        @Override
+        public List<Part> parts() {
+            return List.of();
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.CLOCK_JUMPS;
+        }
+    }
+
     default void write(MessageWriter out) {
         switch (this) {
+            case ClockJump _ -> out.code(CLOCK_JUMP);
             case AgedEnd(int partitionId, long ageMillis) ->
                     out.code(AGED_END).number(partitionId).number(ageMillis);
             case Show(Part part) -> write(out.code(SHOW), part);
@@ -358,6 +373,7 @@ sealed interface Question {
                         parts(in), streamId.length == 0 ? null : StreamId.ofUtf8(streamId));
             }
             case SHOW -> new Show(part(in));
+            case CLOCK_JUMP -> new ClockJump();
             case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
             default -> throw MessageReader.unknown("question", code);
         };

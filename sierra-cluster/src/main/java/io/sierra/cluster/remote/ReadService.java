@@ -29,6 +29,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,6 +75,7 @@ final class ReadService implements AutoCloseable {
 
     private ShowHere show = (_, _) -> {};
     private RemotePartitions.AgesHere ages = (_, _) -> 0;
+    private LongSupplier clockJump = () -> 0;
 
     /**
      * Answers from this store.
@@ -109,6 +111,10 @@ final class ReadService implements AutoCloseable {
 
     void answerAgesBy(RemotePartitions.AgesHere newAges) {
         ages = newAges;
+    }
+
+    void answerClockJumpBy(LongSupplier jumpMillis) {
+        clockJump = jumpMillis;
     }
 
     void showBy(ShowHere newShow) {
@@ -305,6 +311,7 @@ final class ReadService implements AutoCloseable {
                     failures.apply(partitionId) == null
                             ? ages.agedEnd(partitionId, Duration.ofMillis(ageMillis))
                             : 0;
+            case Question.ClockJump _ -> clockJump.getAsLong();
             case Question.Show(Question.Part part) -> {
                 show.upTo(part.partitionId(), part.end());
                 yield 0;

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -174,6 +175,16 @@ public final class RemotePartitions implements AutoCloseable {
                         .sorted()
                         .toArray();
         return ends.length == 0 ? 0 : ends[(ends.length - 1) / 2];
+    }
+
+    /** Sets the source of {@link #clockJumpOn} for this node. Call it before messages arrive. */
+    public void answerClockJumpBy(LongSupplier jumpMillis) {
+        service.answerClockJumpBy(jumpMillis);
+    }
+
+    /** The unconfirmed jump of a node's clock in milliseconds; 0 if it reports none. Blocks. */
+    public long clockJumpOn(int node) {
+        return numberFrom(node, new Question.ClockJump());
     }
 
     /** The answer of a node, which may be this one; 0 if it gives none. */

@@ -151,6 +151,15 @@ class RetainClusterTest {
                                     .out())
                     .containsOnlyOnce("DAYS policies are paused")
                     .contains("ERETAIN CLOCK <today's date in UTC> to node " + next);
+            try (Calls other = new Calls(cluster.connect(leader))) {
+                assertThat(other.ok("ERETAIN").elements())
+                        .filteredOn(policy -> policy.get("pattern").text().equals("t-*"))
+                        .singleElement()
+                        .extracting(policy -> policy.get("warning").text())
+                        .asString()
+                        .containsOnlyOnce("DAYS policies are paused")
+                        .endsWith("to node " + next);
+            }
 
             try (Calls operator = new Calls(cluster.connect(next))) {
                 operator.ok("ERETAIN CLOCK " + cluster.clock(next).millis());

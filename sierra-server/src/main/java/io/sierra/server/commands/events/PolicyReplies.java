@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.retention.Rule;
 import io.sierra.server.retention.RuleReport;
-import io.sierra.server.retention.internal.ClockWarning;
 import io.sierra.server.retention.internal.PolicyPreview;
 import io.sierra.server.retention.internal.PolicyVisibility;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the replies of {@code ERETAIN}. */
 final class PolicyReplies {
@@ -20,12 +20,12 @@ final class PolicyReplies {
     /**
      * Writes the list of policies.
      *
-     * @param clockJumpMillis not 0 while this node waits for {@code ERETAIN CLOCK}
+     * @param clockWarning null unless a node waits for {@code ERETAIN CLOCK}
      */
     static void writeList(
             List<RuleReport> reports,
             PolicyVisibility visibility,
-            long clockJumpMillis,
+            @Nullable String clockWarning,
             RespWriter out) {
         out.arrayHeader(reports.size());
         for (RuleReport report : reports) {
@@ -42,8 +42,8 @@ final class PolicyReplies {
             out.bulk("oldest");
             report.oldestMillis().ifPresentOrElse(out::integer, out::nullValue);
             out.bulk("warning");
-            if (clockJumpMillis != 0 && policy.keep() == Rule.Keep.DAYS) {
-                out.bulk(ClockWarning.of("this node", clockJumpMillis));
+            if (clockWarning != null && policy.keep() == Rule.Keep.DAYS) {
+                out.bulk(clockWarning);
             } else {
                 out.nullValue();
             }

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.events;
 
+import io.sierra.cluster.Node;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
@@ -12,9 +13,9 @@ import io.sierra.server.retention.Retention;
 import io.sierra.server.retention.RetentionException;
 import io.sierra.server.retention.Rule;
 import io.sierra.server.retention.RuleReport;
+import io.sierra.server.retention.internal.ClockWarning;
 import io.sierra.server.retention.internal.PolicyPreview;
 import io.sierra.server.retention.internal.PolicyVisibility;
-import io.sierra.storage.age.SegmentAges;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -150,11 +151,13 @@ public final class RetainCommand implements ServerCommand {
 
     private static Work list(Client client) {
         PolicyVisibility visibility = new PolicyVisibility(client.access().limits());
-        SegmentAges ages = client.node().ages();
+        Node node = client.node();
         return retention -> {
             List<RuleReport> reports = retention.list(visibility);
-            long jumpMillis = ages == null ? 0 : ages.watch().jumpMillis();
-            return () -> PolicyReplies.writeList(reports, visibility, jumpMillis, client.reply());
+            boolean hasDays =
+                    reports.stream().anyMatch(report -> report.rule().keep() == Rule.Keep.DAYS);
+            String warning = hasDays ? ClockWarning.ofAll(node.clockJumps(), node.index()) : null;
+            return () -> PolicyReplies.writeList(reports, visibility, warning, client.reply());
         };
     }
 }

@@ -1,10 +1,21 @@
 package io.sierra.server.retention.internal;
 
+import java.util.Map;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The message for a node whose {@code DAYS} policies wait for {@code ERETAIN CLOCK}. */
 public final class ClockWarning {
     private ClockWarning() {}
+
+    /** Joins the messages for these clock jumps by node index; null if there are none. */
+    public static @Nullable String ofAll(Map<Integer, Long> jumpMillis, int ownNode) {
+        StringJoiner messages = new StringJoiner(". ");
+        jumpMillis.forEach((node, millis) ->
+                messages.add(of(node == ownNode ? "this node" : "node " + node, millis)));
+        return jumpMillis.isEmpty() ? null : messages.toString();
+    }
 
     /**
      * Describes the cause and the remedy. It suggests no date, because the clock may be wrong.
