@@ -78,6 +78,7 @@ final class DryRun {
                 hasTimes ? OptionalLong.of(millis.getMax()) : OptionalLong.empty(),
                 sample,
                 isComplete
+                        && visibility.seesAllOf(policy.pattern())
                         && !pages.hasMore()
                         && IntStream.range(0, node.partitioning().partitionCount())
                                 .allMatch(this::isOnline));

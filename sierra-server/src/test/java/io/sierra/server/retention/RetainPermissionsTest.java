@@ -80,6 +80,17 @@ class RetainPermissionsTest extends OneNodeTest {
     }
 
     @Test
+    void dryRun_isIncomplete_ifThePolicyCanDeleteFromHiddenStreams() throws Exception {
+        calls.append("hr-miller", 5);
+        logInWith("%W~* %R~shop-* +eretain +etrim");
+        calls.ok("HELLO 3");
+
+        assertThat(calls.ok("ERETAIN hr-* EVENTS 1 DRYRUN").get("complete").bool()).isFalse();
+        assertThat(calls.ok("ERETAIN shop-* EVENTS 1 DRYRUN").get("complete").bool()).isTrue();
+        assertThat(calls.error("ERETAIN * EVENTS 1")).contains("at least 0 events");
+    }
+
+    @Test
     void dryRunAndErrors_excludeHiddenStreams() throws Exception {
         calls.append("hr-miller", 5);
         calls.append("shop-1", 2);
