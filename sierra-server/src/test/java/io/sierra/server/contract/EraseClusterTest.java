@@ -82,6 +82,29 @@ class EraseClusterTest {
         }
     }
 
+    /** One of the three nodes has no copy of the partition. */
+    @Test
+    void idOfATrimmedEntry_keepsItsMeaningOnAllNodes() throws Exception {
+        try (RespClient writer = cluster.connect(0)) {
+            for (String millis : List.of("5000", "3000", "6000")) {
+                writer.call("EAPPEND", "device", "Measured", "TIMESTAMP", millis);
+            }
+            assertThat(writer.call("XTRIM", "device", "MINID", "5000-1")).isEqualTo(":1\r\n");
+        }
+        for (int node = 0; node < NODES; node++) {
+            try (RespClient reader = cluster.connect(node)) {
+                assertThat(reader.call("XTRIM", "device", "MINID", "5000-1")).isEqualTo(":0\r\n");
+                assertThat(reader.call("XREAD", "STREAMS", "device", "5000-0"))
+                        .contains("3000-1", "6000-2");
+                assertThat(reader.call("XRANGE", "device", "(5000-0", "+"))
+                        .contains("3000-1", "6000-2");
+                assertThat(reader.call("XREAD", "STREAMS", "device", "5001-0"))
+                        .contains("6000-2")
+                        .doesNotContain("3000-1");
+            }
+        }
+    }
+
     @Test
     void changeOfRights_fromItsReplyOn_countsOnAllNodes() throws Exception {
         for (int node = 0; node < NODES; node++) {

@@ -83,6 +83,8 @@ class TrimmedIdsTest extends ServedTest<RealServer> {
     void emptiedStream_reportsItsLastId() throws IOException {
         call("XTRIM device MAXLEN 0");
         assertThat(call("XINFO STREAM device")).contains("last-generated-id\r\n$6\r\n6000-4\r\n");
+        call("XGROUP CREATE device g $");
+        assertThat(call("XINFO GROUPS device")).contains("last-delivered-id\r\n$6\r\n6000-4\r\n");
     }
 
     @Test

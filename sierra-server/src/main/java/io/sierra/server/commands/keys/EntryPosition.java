@@ -80,6 +80,20 @@ public final class EntryPosition {
         return found[0];
     }
 
+    /**
+     * Id of the last entry, also after a trim has removed it; {@link EntryId#MIN} if it is unknown.
+     *
+     * @param lastVersion -1 if the stream has never had an entry
+     */
+    public EntryId lastId(long lastVersion) throws IOException {
+        EntryId id = lastVersion < 0 ? EntryId.MIN : idOf(lastVersion);
+        if (id != null) {
+            return id;
+        }
+        long millis = reader.trimHistory(streamId, key, watermark).latestMillis();
+        return millis == TrimDetails.UNKNOWN ? EntryId.MIN : new EntryId(millis, lastVersion);
+    }
+
     /** First version behind an id; the stream's next one if no entry is behind it. */
     public long after(EntryId id) throws IOException {
         return orEnd(findAfter(id));

@@ -14,7 +14,6 @@ import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.streams.StoredGroups;
 import io.sierra.server.streams.StreamGroups;
-import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.LongRead;
@@ -163,12 +162,9 @@ public final class StreamInfoCommand extends KeyCommand {
     private static String lastId(KeyStream stream, EventReader reader) throws IOException {
         String[] id = {NO_ID};
         if (!stream.look(KeyStream.NEWEST_FIRST, reader, event -> id[0] = EntryReplies.id(event))) {
-            long millis =
-                    reader.trimHistory(stream.id(), stream.key(), stream.watermark())
-                            .latestMillis();
-            return millis == TrimDetails.UNKNOWN || stream.lastVersion() < 0
-                    ? NO_ID
-                    : new EntryId(millis, stream.lastVersion()).toString();
+            return new EntryPosition(reader, stream.id(), stream.key(), stream.watermark())
+                    .lastId(stream.lastVersion())
+                    .toString();
         }
         return id[0];
     }

@@ -137,8 +137,7 @@ public final class StreamGroupCommand extends WorkerCommand {
         if (!id.equals(EntryId.MAX)) {
             return new Position(positions.after(id), entryOf(id), read);
         }
-        EntryId last = stream.end() == 0 ? null : positions.idOf(stream.end() - 1);
-        return new Position(stream.end(), entryOf(last == null ? EntryId.MIN : last), read);
+        return new Position(stream.end(), entryOf(positions.lastId(stream.end() - 1)), read);
     }
 
     private static final class ChangeCall extends Call {
