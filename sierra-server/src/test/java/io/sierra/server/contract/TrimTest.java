@@ -4,9 +4,13 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.events.StreamOrder;
+import io.sierra.server.commands.events.TrimCommand;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
@@ -24,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** ETRIM, XTRIM and ESLIFE. */
 @IntegrationTest
@@ -59,6 +64,39 @@ class TrimTest extends ServedTest<RealServer> {
         return call("ESCAN " + stream + " - + PARTITION_KEY " + KEY).events().stream()
                 .map(event -> event.get("stream_version").number())
                 .toList();
+    }
+
+    @Test
+    void before_beyondTheEnd_logsAWarning() throws IOException {
+        Logger logger = (Logger) LoggerFactory.getLogger(TrimCommand.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            call("EAPPEND mistyped Named");
+            call("ETRIM mistyped BEFORE 1");
+            call("EAPPEND mistyped Named");
+            assertThat(line("ETRIM mistyped BEFORE 1798002956759")).contains(" events :1 ");
+            call("ETRIM mistyped BEFORE 1798002956759");
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertThat(log.list)
+                .map(ILoggingEvent::toString)
+                .filteredOn(message -> message.contains("mistyped"))
+                .singleElement()
+                .asString()
+                .startsWith("[WARN] ETRIM mistyped BEFORE 1798002956759 removes all events")
+                .endsWith("not a timestamp, and the last version is 1");
+    }
+
+    @Test
+    void life_reportsTheLatestTrimmedTime_onRequest() throws IOException {
+        assertThat(line("ESLIFE 客户-1 WITH TRIMMED")).endsWith(" latest_trimmed_time $-1");
+        call("ETRIM 客户-1 KEEP 2");
+        assertThat(line("ESLIFE 客户-1 PARTITION_KEY " + KEY + " WITH TRIMMED"))
+                .startsWith("*10 ")
+                .endsWith(" latest_trimmed_time :1002");
     }
 
     @Test

@@ -78,6 +78,24 @@ class RetainDaysTest extends OneNodeTest {
     }
 
     @Test
+    void futureTimestamp_expires_andRaisesOnlyTheIdsOfItsOwnStream() throws Exception {
+        long future = clock.millis() + Duration.ofDays(400).toMillis();
+        calls.ok("ERETAIN t-* DAYS 1");
+        calls.ok("EAPPEND t-{a}-future Measured TIMESTAMP " + future);
+        calls.append("t-{a}-plain", 1);
+        endDay();
+        pass(1);
+        calls.awaitFirst("t-{a}-future", -1);
+        calls.awaitFirst("t-{a}-plain", -1);
+        restart();
+
+        assertThat(calls.ok("XADD t-{a}-future * a 1").text()).isEqualTo(future + "-1");
+        assertThat(calls.ok("XADD t-{a}-plain * a 1").text()).doesNotStartWith(future + "-");
+        assertThat(calls.ok("ESLIFE t-{a}-plain WITH TRIMMED").get("latest_trimmed_time").number())
+                .isLessThan(clock.millis());
+    }
+
+    @Test
     void exceptionThatIsRemoved_losesItsOldEventsFirst() throws Exception {
         calls.ok("ERETAIN t-* DAYS 1");
         calls.ok("ERETAIN t-{a}-keep FOREVER");

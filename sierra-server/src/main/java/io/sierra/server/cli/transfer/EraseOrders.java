@@ -149,16 +149,15 @@ final class EraseOrders {
             throws IOException {
         long last = range.first() - 1;
         while (last < range.last()) {
-            Object[] scan = stream.command("ESCAN", last + 1, range.last()).toArray();
-            RespValue.Dictionary page = link.ask(client -> client.call(scan)).asDictionary();
-            if (!(page.get("events") instanceof RespValue.Array(var events)) || events.isEmpty()) {
+            List<RespValue.Dictionary> events = stream.firstPage(last + 1, range.last(), link);
+            if (events.isEmpty()) {
                 break;
             }
-            for (RespValue event : events) {
-                if (event.asDictionary().number("timestamp") > millis) {
+            for (RespValue.Dictionary event : events) {
+                if (event.number("timestamp") > millis) {
                     return last;
                 }
-                last = event.asDictionary().number("stream_version");
+                last = event.number("stream_version");
             }
         }
         return last;

@@ -182,21 +182,17 @@ final class OldPositions {
 
     /** Whether there are positions in this store that somebody has used. */
     private static boolean hasOwn(EventLine line, ServerLink link) throws IOException {
-        List<Object> version = new ArrayList<>(List.of("ESVER", line.stream()));
-        Batch.addOption(version, "PARTITION_KEY", line.partitionKey());
-        RespValue last = link.ask(client -> client.call(version.toArray()));
+        StreamRef stream = StreamRef.of(line);
+        RespValue last = link.ask(client -> client.call(stream.command("ESVER").toArray()));
         if (last instanceof RespValue.Null) {
             return false;
         }
-        List<Object> scan =
-                new ArrayList<>(List.of("ESCAN", line.stream(), last.asNumber(), last.asNumber()));
-        Batch.addOption(scan, "PARTITION_KEY", line.partitionKey());
-        RespValue.Dictionary page = link.ask(client -> client.call(scan.toArray())).asDictionary();
-        if (!(page.get("events") instanceof RespValue.Array(List<RespValue> events))
-                || events.isEmpty()) {
+        List<RespValue.Dictionary> events =
+                stream.firstPage(last.asNumber(), last.asNumber(), link);
+        if (events.isEmpty()) {
             return true;
         }
-        RespValue.Dictionary newest = events.getFirst().asDictionary();
+        RespValue.Dictionary newest = events.getFirst();
         // Earlier releases have stored the lines as they are.
         boolean isLine =
                 newest.text("event_id").equals(String.valueOf(line.eventId()))

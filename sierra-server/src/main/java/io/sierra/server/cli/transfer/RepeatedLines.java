@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RepeatedLines {
     /** The time of a line that may have been imported before. */
-    private record Candidate(StreamRef stream, long millis, long oldestVersion) {}
+    private record Candidate(StreamRef stream, long millis, StreamBounds bounds) {}
 
     private final @Nullable Long fileMillis;
 
@@ -64,33 +65,52 @@ final class RepeatedLines {
         StreamRef stream = StreamRef.of(item.event());
         Long timestamp = item.event().timestampMillis();
         Long millis = timestamp == null ? fileMillis : timestamp;
-        if (millis != null
-                && bounds.hasLostEvents()
-                && bounds.hasLiveEvents()
-                && checked.add(stream.hash())) {
-            candidates.put(stream, new Candidate(stream, millis, bounds.first()));
+        if (millis != null && bounds.hasLostEvents() && checked.add(stream.hash())) {
+            candidates.put(stream, new Candidate(stream, millis, bounds));
         }
     }
 
-    /** Compares the lines recorded since the last call with the oldest events of their streams. */
+    /**
+     * Compares the lines recorded since the last call with the latest trimmed time of their streams
+     * and, because tombstones of 0.2.0 record no time, with the oldest remaining events.
+     */
     void checkAges(ServerLink link) throws IOException {
-        List<Candidate> batch = new ArrayList<>(candidates.values());
+        List<Candidate> batch = List.copyOf(candidates.values());
         candidates.clear();
-        List<List<Object>> scans = new ArrayList<>();
+        List<List<Object>> commands = new ArrayList<>();
         for (Candidate candidate : batch) {
-            List<Object> scan = candidate.stream().command("ESCAN", candidate.oldestVersion(), "+");
-            Batch.addOption(scan, "COUNT", 1);
-            scans.add(scan);
+            List<Object> life = candidate.stream().command("ESLIFE");
+            Batch.addOption(life, "WITH", "TRIMMED");
+            commands.add(life);
+            if (candidate.bounds().hasLiveEvents()) {
+                List<Object> scan =
+                        candidate.stream().command("ESCAN", candidate.bounds().first(), "+");
+                Batch.addOption(scan, "COUNT", 1);
+                commands.add(scan);
+            }
         }
-        List<RespValue> pages = link.ask(client -> client.callAll(scans));
-        for (int i = 0; i < batch.size(); i++) {
-            Candidate candidate = batch.get(i);
-            if (pages.get(i).asDictionary().get("events") instanceof RespValue.Array(var events)
-                    && !events.isEmpty()
-                    && candidate.millis() <= events.getFirst().asDictionary().number("timestamp")) {
+        Iterator<RespValue> replies = link.ask(client -> client.callAll(commands)).iterator();
+        for (Candidate candidate : batch) {
+            long limit = latestTrimmedMillis(replies.next());
+            if (candidate.bounds().hasLiveEvents()) {
+                for (RespValue.Dictionary oldest : StreamRef.eventsOf(replies.next())) {
+                    limit = Math.max(limit, oldest.number("timestamp"));
+                }
+            }
+            if (candidate.millis() <= limit) {
                 tooOld.add(candidate.stream());
             }
         }
+    }
+
+    /** The time is unknown if the server is older or the user may not run {@code ESLIFE}. */
+    private static long latestTrimmedMillis(RespValue life) throws IOException {
+        if (life instanceof RespValue.Failed refusal
+                && List.of("INVALIDARG", "NOPERM").contains(refusal.code())) {
+            return Long.MIN_VALUE;
+        }
+        RespValue millis = life.asDictionary().get("latest_trimmed_time");
+        return millis instanceof RespValue.Null ? Long.MIN_VALUE : millis.asNumber();
     }
 
     /**
@@ -101,7 +121,7 @@ final class RepeatedLines {
     void requireNewer() {
         if (!tooOld.isEmpty()) {
             throw new CommandFailedException(
-                    "nothing was imported: these streams have lost events to a trim or a retention policy, and their lines are not newer than the oldest remaining event:%s%nThe lines may have been imported before and expired. Appending them again can make a policy delete newer events. If they are new, use --append-older"
+                    "nothing was imported: these streams have lost events to a trim or a retention policy, and their lines are not newer than the lost events or the oldest remaining one:%s%nThe lines may have been imported before and expired. Appending them again can make a policy delete newer events. If they are new, use --append-older"
                             .formatted(StreamRef.list(tooOld)));
         }
     }

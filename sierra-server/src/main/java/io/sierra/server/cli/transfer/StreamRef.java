@@ -1,8 +1,10 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.SnapshotStreams;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -50,6 +52,26 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
     long hash() {
         long ofName = StreamId.of(name).defaultPartitionKey().leastSignificantBits();
         return partitionKey == null ? ofName : 31 * ofName + partitionKey.hashCode();
+    }
+
+    /** Reads the first page of the events in an inclusive range of versions. */
+    List<RespValue.Dictionary> firstPage(long first, long last, ServerLink link)
+            throws IOException {
+        Object[] scan = command("ESCAN", first, last).toArray();
+        return eventsOf(link.ask(client -> client.call(scan)));
+    }
+
+    /** Returns the events in a reply to {@code ESCAN}. */
+    static List<RespValue.Dictionary> eventsOf(RespValue page) throws IOException {
+        RespValue field = page.asDictionary().get("events");
+        if (!(field instanceof RespValue.Array(var elements))) {
+            throw RespValue.unexpected(field);
+        }
+        List<RespValue.Dictionary> events = new ArrayList<>();
+        for (RespValue element : elements) {
+            events.add(element.asDictionary());
+        }
+        return events;
     }
 
     /** Builds a command that takes this stream, further arguments and the partition key. */

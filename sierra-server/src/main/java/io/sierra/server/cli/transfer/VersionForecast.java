@@ -116,13 +116,10 @@ final class VersionForecast {
     private static boolean predatesEvent(Snapshot snapshot, StreamRef stream, ServerLink link)
             throws IOException {
         long version = snapshot.coveredVersion();
-        RespValue page =
-                link.ask(
-                        client -> client.call(stream.command("ESCAN", version, version).toArray()));
+        List<RespValue.Dictionary> events = stream.firstPage(version, version, link);
         Long millis = snapshot.millis();
         return millis != null
-                && page.asDictionary().get("events") instanceof RespValue.Array(var events)
                 && !events.isEmpty()
-                && millis < events.getFirst().asDictionary().number("timestamp");
+                && millis < events.getFirst().number("timestamp");
     }
 }

@@ -13,12 +13,13 @@ import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.Features;
+import io.sierra.storage.internal.TrimDetails;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 
 /**
- * {@code ESLIFE <stream_id> [PARTITION_KEY <uuid>]}: where the present life of a stream begins, and
- * what is left of it.
+ * {@code ESLIFE <stream_id> [PARTITION_KEY <uuid>] [WITH TRIMMED]}: where the present life of a
+ * stream begins, and what is left of it.
  */
 public final class LifeCommand implements ServerCommand {
     @Override
@@ -26,11 +27,16 @@ public final class LifeCommand implements ServerCommand {
         StreamId streamId = words.takeStreamId("stream id");
         PartitionKey named = words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
         PartitionKey key = words.keyOf(streamId, named);
+        boolean withTrimmed = words.takeKeyword("WITH");
+        if (withTrimmed && !words.takeKeyword("TRIMMED")) {
+            throw words.unexpected("TRIMMED");
+        }
         words.requireEnd();
-        return new StreamLife(streamId, key);
+        return new StreamLife(streamId, key, withTrimmed);
     }
 
-    private record StreamLife(StreamId streamId, PartitionKey key) implements Read {
+    private record StreamLife(StreamId streamId, PartitionKey key, boolean withTrimmed)
+            implements Read {
         @Override
         public int partitionIn(Node node) {
             return node.partitioning().partitionOf(key);
@@ -38,7 +44,7 @@ public final class LifeCommand implements ServerCommand {
 
         @Override
         public Read seenBy(User user, HiddenStreams hidden) {
-            return new StreamLife(hidden.seenBy(user, streamId), key);
+            return new StreamLife(hidden.seenBy(user, streamId), key, withTrimmed);
         }
 
         @Override
@@ -56,11 +62,13 @@ public final class LifeCommand implements ServerCommand {
             EventReader reader = context.reader();
             long last = reader.streamVersion(streamId, key, context.watermark());
             long first = last < 0 ? -1 : reader.firstVersion(streamId, key, context.watermark());
-            long begins =
-                    last < 0 || first == 0
-                            ? 0
-                            : reader.lifeStart(streamId, key, context.watermark());
-            out.mapHeader(4);
+            boolean hasLostEvents = last >= 0 && first != 0;
+            long begins = hasLostEvents ? reader.lifeStart(streamId, key, context.watermark()) : 0;
+            long trimmedMillis =
+                    withTrimmed && hasLostEvents
+                            ? reader.trimHistory(streamId, key, context.watermark()).latestMillis()
+                            : TrimDetails.UNKNOWN;
+            out.mapHeader(withTrimmed ? 5 : 4);
             out.bulk("begins");
             out.integer(begins);
             out.bulk("first_version");
@@ -69,6 +77,10 @@ public final class LifeCommand implements ServerCommand {
             VersionCommand.writeLast(Math.max(last, begins - 1), out);
             out.bulk("can_expire");
             out.bool(context.node().features().contains(Features.EXPIRED));
+            if (withTrimmed) {
+                out.bulk("latest_trimmed_time");
+                VersionCommand.writeLast(trimmedMillis, out);
+            }
         }
     }
 }

@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 
@@ -35,6 +37,7 @@ final class FeedScenario {
     private final List<List<Event>> files = new ArrayList<>();
     private final List<Event> live = new ArrayList<>();
     private final Set<Event> imported = new HashSet<>();
+    private final Map<String, Long> latestTrimmed = new HashMap<>();
     private long clock;
 
     FeedScenario(
@@ -99,18 +102,20 @@ final class FeedScenario {
         }
     }
 
-    /** Whether no line of a stream is live, and one is older than all of its live events. */
+    /**
+     * Whether no line of a stream is live, and one is not newer than a lost or the oldest event.
+     */
     private boolean isAmbiguous(List<Event> file, String stream) {
         List<Event> events = liveIn(stream);
-        return !events.isEmpty()
-                && events.stream().noneMatch(file::contains)
+        long limit =
+                Math.max(
+                        latestTrimmed.getOrDefault(stream, 0L),
+                        events.isEmpty() ? 0 : events.getFirst().millis());
+        return events.stream().noneMatch(file::contains)
                 && file.stream()
-                        .anyMatch(line ->
-                                line.stream().equals(stream)
-                                        && line.millis() <= events.getFirst().millis());
+                        .anyMatch(line -> line.stream().equals(stream) && line.millis() <= limit);
     }
 
-    /** Leaves no stream empty: an emptied stream has no trace of earlier imports. */
     private void useStore() throws IOException {
         for (int i = random.nextInt(4); i > 0; i--) {
             String stream = anyStream();
@@ -119,22 +124,28 @@ final class FeedScenario {
                 case 0 -> {
                     trace.note("delete %s", stream);
                     store.call("ETRIM", stream, "ALL");
-                    live.removeAll(new HashSet<>(events));
-                    append(stream);
+                    expire(events);
+                    if (random.nextBoolean()) {
+                        append(stream);
+                    }
                 }
                 case 1, 2, 3 -> append(stream);
                 default -> {
-                    int kept = random.nextInt(1, 12);
+                    int kept = random.nextInt(12);
                     trace.note("keep %d of %s", kept, stream);
                     store.call("ETRIM", stream, "KEEP", kept);
-                    live.removeAll(
-                            new HashSet<>(events.subList(0, Math.max(0, events.size() - kept))));
+                    expire(events.subList(0, Math.max(0, events.size() - kept)));
                 }
             }
         }
         if (compacts && random.nextBoolean()) {
             store.awaitCompaction();
         }
+    }
+
+    private void expire(List<Event> events) {
+        live.removeAll(new HashSet<>(events));
+        events.forEach(event -> latestTrimmed.merge(event.stream(), event.millis(), Math::max));
     }
 
     private void append(String stream) throws IOException {

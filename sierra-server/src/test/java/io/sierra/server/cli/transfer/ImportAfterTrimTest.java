@@ -78,6 +78,24 @@ final class ImportAfterTrimTest {
         assertThat(target.payloads("s")).containsExactly("live", "7", "0", "1", "2");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void fileWhoseLinesHaveAllExpired_isRefused_withoutANewerEvent(boolean hasOlderEvent)
+            throws IOException {
+        source.append("s", "expired", START_MILLIS + 1);
+        Path file = export();
+        succeeds(target.importFrom(file));
+        if (hasOlderEvent) {
+            target.append("s", "late", START_MILLIS);
+        }
+        trimTarget(hasOlderEvent ? 1 : 0);
+
+        assertRefused(target.importFrom(file), "--append-older");
+
+        succeeds(target.importFrom(write("newer", 7, 8)));
+        assertThat(target.payloads("s")).contains("7").doesNotContain("expired");
+    }
+
     /** The snapshot covers the events a to c. With 3 it precedes the first line of its stream. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
