@@ -240,6 +240,65 @@ final class ExpiryCopiesTest {
         }
     }
 
+    /** A server whose stream is trimmed to a new event before each of its first reads. */
+    private static final class TrimmingServer extends Server {
+        private final StoreWithOrders source;
+        private int trims;
+
+        TrimmingServer(StoreWithOrders source, int trims) {
+            super(source.store);
+            this.source = source;
+            this.trims = trims;
+        }
+
+        void replaceEvent() throws IOException {
+            source.append(TRIMMED);
+            source.trim(TRIMMED, source.head(TRIMMED));
+        }
+
+        @Override
+        public void read(int partitionId, long first, long end, EventBackup.Receiver receiver)
+                throws IOException {
+            // A read of tombstones has no end, and always finds a newer one.
+            if (end == Long.MAX_VALUE || trims-- > 0) {
+                replaceEvent();
+            }
+            super.read(partitionId, first, end, receiver);
+        }
+
+        @Override
+        public EventBackup.Cut cutAgain() {
+            return new EventBackup.Cut(Set.of(), List.of(source.end()), /* isOfOneInstant= */ true);
+        }
+    }
+
+    @Test
+    void backupOfEvents_hasTheKeptEvent_ifTrimsOvertakeEveryCut() throws IOException {
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(1);
+
+            BackupManifest manifest = backUpEvents(new TrimmingServer(store, 8), store.end());
+
+            MemoryDevice restored = restore(manifest, /* isAsItWas= */ false);
+            SimulatedBackups.requireWhole(restored);
+            try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+                assertThat(opened.versions(TRIMMED)).containsExactly(opened.head(TRIMMED));
+            }
+            assertThat(manifest.isOfOneInstant()).isFalse();
+        }
+    }
+
+    @Test
+    void backupOfEvents_fails_ifTrimsOvertakeEveryRead() throws IOException {
+        try (StoreWithOrders store = new StoreWithOrders(disk)) {
+            store.fill(1);
+            Server server = new TrimmingServer(store, Integer.MAX_VALUE);
+
+            assertThatThrownBy(() -> backUpEvents(server, store.end()))
+                    .hasMessageContaining("trimmed faster than the backup can read");
+        }
+    }
+
     @Test
     void backupOfFiles_takesALaterInstant_ifSegmentsAreWrittenAgainMeanwhile() throws IOException {
         try (StoreWithOrders store = new StoreWithOrders(disk)) {

@@ -10,6 +10,7 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest.PartitionEnd;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
 import java.io.Closeable;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -37,11 +39,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An order after the end may hide events before it for the sake of newer ones: the position of a
  * group, a snapshot, the last version of a stream. The backup would have neither. So it goes on to
- * a later cut then, in all partitions: a position must not be ahead of the events.
+ * a later cut then, in all partitions: a position must not be ahead of the events. After {@value
+ * #MAX_CUTS} cuts only the affected partitions go on, and the backup fails if one never catches up.
  */
 public final class EventBackup {
     /** Limit for a store in which events expire as soon as they are stored. */
     private static final int MAX_CUTS = 5;
+
+    /** Limit for the rounds in which a single partition follows its tombstones. */
+    private static final int MAX_ROUNDS = 200;
 
     private final MetaFile store;
     private final Source source;
@@ -51,15 +57,13 @@ public final class EventBackup {
     /** Features that what was copied needs; the node that was asked may not have them yet. */
     private final Set<String> needed = new TreeSet<>();
 
-    /** Partitions in which orders after the present cut may have made gaps before it. */
-    private final List<Overtaken> overtaken = new ArrayList<>();
-
     /**
-     * A partition that is copied up to the cut.
+     * A partition in which tombstones after the copied range may have removed events of that range.
      *
-     * @param orderedEnd exclusive end of its last order to expire
+     * @param tombstonesEnd exclusive end of the last such tombstone
+     * @param isIncomplete whether the backup needs the log up to there
      */
-    private record Overtaken(Transactions transactions, EventGaps gaps, long orderedEnd) {}
+    private record Overtaken(int partitionId, long tombstonesEnd, boolean isIncomplete) {}
 
     /**
      * A later end of a backup.
@@ -235,33 +239,42 @@ public final class EventBackup {
     private Cut copyAll(Cut first, List<BucketCopy> buckets) throws IOException {
         Cut cut = first;
         for (int cuts = 1; ; cuts++) {
-            overtaken.clear();
+            List<Overtaken> overtaken = new ArrayList<>();
             for (int id = 0; id < store.partitionCount(); id++) {
                 BucketCopy bucket = buckets.get(id % buckets.size());
-                copy(id, cut.ends().get(id), bucket, cuts == 1 ? bucket.lastEventOf(id) : null);
+                copy(id, cut.ends().get(id), bucket, cuts == 1 ? bucket.lastEventOf(id) : null)
+                        .ifPresent(overtaken::add);
             }
             Cut later = overtaken.isEmpty() || cuts == MAX_CUTS ? null : source.cutAgain();
             if (later == null) {
-                return copyUpToOrders(cut);
+                return catchUp(cut, overtaken, buckets);
             }
             needed.addAll(later.features());
             cut = later;
         }
     }
 
-    /** Goes on where a partition ends with gone frames: without an order they count as damage. */
-    private Cut copyUpToOrders(Cut cut) throws IOException {
+    /** Extends each incomplete partition beyond the cut, until no later tombstone affects it. */
+    private Cut catchUp(Cut cut, List<Overtaken> overtaken, List<BucketCopy> buckets)
+            throws IOException {
         List<Long> ends = new ArrayList<>(cut.ends());
         for (Overtaken partition : overtaken) {
-            Transactions transactions = partition.transactions;
-            long orderedEnd = partition.orderedEnd;
-            if (transactions.awaitsOrder) {
-                int id = transactions.partitionId;
-                source.read(id, ends.get(id), orderedEnd, partition.gaps);
-                partition.gaps.handOn(orderedEnd);
-                transactions.flush();
-                var _ = noteLaterOrders(id, orderedEnd, transactions.bucket);
-                ends.set(id, orderedEnd);
+            int id = partition.partitionId;
+            Optional<Overtaken> next = Optional.of(partition);
+            for (int round = 0; next.isPresent() && next.get().isIncomplete; round++) {
+                if (round == MAX_ROUNDS) {
+                    throw new IOException(
+                            ("events of partition %d are trimmed faster than the backup can read"
+                                            + " them: try again, or back up the files with --dir")
+                                    .formatted(id));
+                }
+                // A new cut right before the read leaves a trim the least time to overtake it.
+                Cut now = source.cutAgain();
+                if (now != null) {
+                    needed.addAll(now.features());
+                }
+                ends.set(id, now == null ? next.get().tombstonesEnd : now.ends().get(id));
+                next = copy(id, ends.get(id), buckets.get(id % buckets.size()), /* last= */ null);
             }
         }
         return new Cut(cut.features(), ends, cut.isOfOneInstant() && ends.equals(cut.ends()));
@@ -286,7 +299,7 @@ public final class EventBackup {
      *
      * @param last event that has to be the same in the source; null if there is none to compare
      */
-    private void copy(
+    private Optional<Overtaken> copy(
             int partitionId, long end, BucketCopy bucket, BucketCopy.@Nullable LastEvent last)
             throws IOException {
         long known = bucket.endOf(partitionId);
@@ -296,7 +309,7 @@ public final class EventBackup {
                             .formatted(partitionId, end, known));
         }
         if (end == 0) {
-            return;
+            return Optional.empty();
         }
         Transactions transactions = new Transactions(partitionId, bucket);
         EventGaps gaps = new EventGaps(source, partitionId, known, transactions);
@@ -316,30 +329,38 @@ public final class EventBackup {
                 });
         gaps.handOn(end);
         transactions.flush();
-        long orderedEnd = transactions.hasGaps ? noteLaterOrders(partitionId, end, bucket) : end;
-        if (orderedEnd > end) {
-            overtaken.add(new Overtaken(transactions, gaps, orderedEnd));
-        }
+        return transactions.gaps.isEmpty()
+                ? Optional.empty()
+                : noteLaterTombstones(transactions, end);
     }
 
     /**
-     * Notes orders to expire after an end: they may have made gaps before it, and have to take the
-     * older events of those streams, too.
-     *
-     * @return exclusive end of the last one; the given end if there is none
+     * Notes the tombstones after an end, up to the last one that may have made a gap before it.
+     * They have to remove the older events of their streams from the backup, too.
      */
-    private long noteLaterOrders(int partitionId, long end, BucketCopy bucket) throws IOException {
-        long[] orderedEnd = {end};
-        source.readOrders(
-                partitionId,
-                end,
-                order -> {
-                    if (Erasure.isOrderToExpire(order.event())) {
-                        bucket.noteOrder(partitionId, List.of(order));
-                        orderedEnd[0] = Math.max(orderedEnd[0], order.sequence() + 1);
-                    }
-                });
-        return orderedEnd[0];
+    private Optional<Overtaken> noteLaterTombstones(Transactions copied, long end)
+            throws IOException {
+        int id = copied.partitionId;
+        List<Event> later = new ArrayList<>();
+        source.readOrders(id, end, later::add);
+        later.sort(Comparator.comparingLong(Event::sequence).reversed());
+        long tombstonesEnd = end;
+        // Gone frames without a tombstone after them count as corruption.
+        boolean isIncomplete = copied.awaitsOrder;
+        for (Event event : later) {
+            Erasure tombstone = Erasure.parse(id, 0, 0, 0, event.event().payload());
+            if (tombstone != null
+                    && tombstone.expiry() != null
+                    && (tombstonesEnd > end || copied.gaps.mayResultFrom(tombstone))) {
+                copied.bucket.noteOrder(id, List.of(event));
+                tombstonesEnd = Math.max(tombstonesEnd, event.sequence() + 1);
+                // Unlike expiry by age, a trim relies on newer events.
+                isIncomplete |= tombstone.expiry() instanceof Expiry.Trim;
+            }
+        }
+        return tombstonesEnd > end
+                ? Optional.of(new Overtaken(id, tombstonesEnd, isIncomplete))
+                : Optional.empty();
     }
 
     private IOException wentAnotherWay(String difference) {
@@ -355,7 +376,7 @@ public final class EventBackup {
         private final BucketCopy bucket;
         private final List<Event> gathered = new ArrayList<>();
         private final Set<StreamId> strayStreams = new HashSet<>();
-        private boolean hasGaps;
+        private final SequenceGaps gaps = new SequenceGaps();
 
         /** Whether no order to expire has come since the last gap. */
         private boolean awaitsOrder;
@@ -381,9 +402,9 @@ public final class EventBackup {
         public void onGone(long endSequence, List<LostEntries.Versions> lastVersions)
                 throws IOException {
             flush();
+            gaps.add(bucket.endOf(partitionId), endSequence);
             bucket.addGone(partitionId, endSequence, lastVersions);
             needed.add(Features.EXPIRED);
-            hasGaps = true;
             awaitsOrder = true;
         }
 
