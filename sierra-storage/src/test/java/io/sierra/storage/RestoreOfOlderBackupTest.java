@@ -128,6 +128,29 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
+    void appliesATrimOfAnApplicationStreamThatBeginsWithADollarSign() throws IOException {
+        store.append("$price", "$price");
+        BackupManifest monday = backUp();
+        store.trim("$price", 1);
+
+        restore(monday);
+
+        assertThat(restoredVersions("$price")).containsExactly(1L);
+    }
+
+    @Test
+    void warnsIfASkippedTrimKeepsEventsOfAStreamThatWasErasedLater() throws IOException {
+        BackupManifest monday = backUp();
+        append(1);
+        store.trim(STREAM, 6);
+        store.erase(STREAM, 6);
+
+        restore(monday);
+
+        assertThat(skipped).singleElement().asString().contains("repeat EERASE");
+    }
+
+    @Test
     void skipsATrimThatKeptNothing() throws IOException {
         BackupManifest monday = backUp();
         store.trim(STREAM, 6);

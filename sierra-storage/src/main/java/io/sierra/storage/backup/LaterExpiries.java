@@ -14,14 +14,18 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.internal.CheckpointStreams;
+import io.sierra.storage.read.internal.StreamTrim;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +41,10 @@ import org.jspecify.annotations.Nullable;
 final class LaterExpiries {
     /** Tombstones that share a sync. */
     private static final int BATCH_SIZE = 1_000;
+
+    private static final String NOT_ERASED =
+            "; WARNING: a later erasure did not cover the trimmed events, repeat EERASE if it was"
+                    + " meant for the whole stream";
 
     /**
      * A tombstone in a later backup.
@@ -91,9 +99,7 @@ final class LaterExpiries {
             case null -> erasures.add(tombstone);
             case Expiry.Prefix _ -> prefixes.add(tombstone);
             case Expiry.Trim trim -> {
-                // Groups and processors drop old checkpoints for newer ones, which are not
-                // restored.
-                if (trim.isAll() || erasure.streamId().utf8()[0] != '$') {
+                if (trim.isAll() || !holdsState(tombstone.stream())) {
                     Trims ofStream = trims.computeIfAbsent(tombstone.stream(), _ -> new Trims());
                     ofStream.isAll |= trim.isAll();
                     if (tombstone.details.isByAge()) {
@@ -104,6 +110,12 @@ final class LaterExpiries {
                 }
             }
         }
+    }
+
+    /** Such a stream drops old checkpoints for newer ones, which are not restored. */
+    private static boolean holdsState(RestoredStream stream) {
+        return CheckpointStreams.contains(stream.id().toString())
+                || StreamTrim.isReserved(stream.id(), stream.key());
     }
 
     void add(Snapshot snapshot) {
@@ -147,12 +159,31 @@ final class LaterExpiries {
                 trimUnconditionally(store, entry.getKey(), entry.getValue());
             }
             awaitReplies(); // those tombstones may have removed snapshots
-            for (Map.Entry<RestoredStream, Trims> entry : trims.entrySet()) {
-                trimWithinLimit(store, entry.getKey(), entry.getValue().partial);
+            // The report may be cut short, so the streams that need attention come first.
+            Set<RestoredStream> erased = erasedFromFirstKeptEvent();
+            Set<RestoredStream> streams = new LinkedHashSet<>(erased);
+            streams.addAll(trims.keySet());
+            for (RestoredStream stream : streams) {
+                trimWithinLimit(store, stream, erased.contains(stream));
             }
             awaitReplies();
         }
         return stored;
+    }
+
+    /**
+     * Finds the streams with an erasure that starts where a trim ended. It may have been meant for
+     * the whole stream, but its tombstone names only the events that were left.
+     */
+    private Set<RestoredStream> erasedFromFirstKeptEvent() {
+        Set<RestoredStream> streams = new LinkedHashSet<>();
+        for (Tombstone tombstone : erasures) {
+            Trims later = trims.get(tombstone.stream());
+            if (later != null && later.partial.contains(tombstone.erasure.firstVersion())) {
+                streams.add(tombstone.stream());
+            }
+        }
+        return streams;
     }
 
     /** Reports a deletion as skipped if its partition cannot store a tombstone. */
@@ -239,9 +270,9 @@ final class LaterExpiries {
         }
     }
 
-    private void trimWithinLimit(
-            EventStore store, RestoredStream stream, NavigableSet<Long> partial)
+    private void trimWithinLimit(EventStore store, RestoredStream stream, boolean isErasedLater)
             throws IOException {
+        NavigableSet<Long> partial = Objects.requireNonNull(trims.get(stream)).partial;
         EventReader reader = store.reader();
         long first =
                 reader.firstVersion(
@@ -258,8 +289,12 @@ final class LaterExpiries {
         }
         if (partial.last() > limit.beforeVersion()) {
             listener.skipped(
-                    "%s: trim before version %d: %s"
-                            .formatted(stream.id(), partial.last(), limit.reason()));
+                    "%s: trim before version %d: %s%s"
+                            .formatted(
+                                    stream.id(),
+                                    partial.last(),
+                                    limit.reason(),
+                                    isErasedLater ? NOT_ERASED : ""));
         }
     }
 
