@@ -3,6 +3,7 @@ package io.sierra.storage.backup;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupCut.CutSegment;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.internal.TargetLayout;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
@@ -228,8 +229,9 @@ public final class Backup {
 
     /** Path in a target of the segment with this identity. */
     static String pathOf(BackupTarget target, SegmentId id, String identity) throws IOException {
-        return "%s/%010d-%s.evts"
-                .formatted(target.segmentsDirectory(id.bucketId()), id.segmentNumber(), identity);
+        return target.segmentsDirectory(id.bucketId())
+                + "/"
+                + TargetLayout.copyName(id.segmentNumber(), identity);
     }
 
     private SegmentCopy copyOf(StoreFiles files, CutSegment segment) throws IOException {

@@ -1,6 +1,7 @@
 package io.sierra.storage.backup;
 
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.internal.TargetLayout;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -42,10 +43,10 @@ import java.util.regex.Pattern;
  * names belong to a backup that did not end, and are used by the next one or removed.
  */
 public final class BackupTarget implements AutoCloseable {
-    private static final String STORE_ID = "store-id";
+    private static final String STORE_ID = TargetLayout.STORE_ID;
     private static final String MANIFESTS = "manifests";
     private static final String MANIFEST_SUFFIX = ".json";
-    private static final String SEGMENTS = "segments";
+    private static final String SEGMENTS = TargetLayout.SEGMENTS;
 
     /** End of the names of packed copies: releases that know none take no such file for theirs. */
     static final String PACKED_SUFFIX = "-packed.evts";
@@ -290,7 +291,7 @@ public final class BackupTarget implements AutoCloseable {
 
     /** Directory with the segments of a bucket, which is created. */
     String segmentsDirectory(int bucketId) throws IOException {
-        String directory = "%s/%05d".formatted(SEGMENTS, bucketId);
+        String directory = TargetLayout.segmentsDirectory(bucketId);
         device.createDirectories(directory);
         return directory;
     }

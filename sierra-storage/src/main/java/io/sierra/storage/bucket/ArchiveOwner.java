@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -14,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * a copy from a store that has moved, so an operator does, by deleting the owner's file.
  */
 final class ArchiveOwner {
-    private static final String FILE = "data-directory";
+    private static final String FILE = ArchiveOwnerFile.NAME;
 
     private ArchiveOwner() {}
 
     /** The text of the owner's file for a store. */
     static String of(Device store) throws IOException {
-        return store.identityOf("buckets") + "\n";
+        return store.identityOf(ArchiveOwnerFile.IDENTIFIED) + "\n";
     }
 
     /**

@@ -3,27 +3,24 @@ package io.sierra.server.cli.store;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.storage.Features;
 import io.sierra.storage.check.FrameScan;
 import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.index.SegmentStreams;
-import io.sierra.storage.io.Device;
-import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +38,9 @@ final class Dump {
 
     /** Whether frames are requested, and not the events of a partition or a stream. */
     private boolean ofFrames;
+
+    /** Offsets of the entries in the current file that compaction will remove as replaced. */
+    private Set<Long> replaced = Set.of();
 
     /** The requested range, both ends inclusive. */
     record Range(long first, long last) {
@@ -81,33 +81,52 @@ final class Dump {
      */
     void file(Path path, @Nullable Path store, Runnable onIsolated) throws IOException {
         ofFrames = true;
-        Path absolute = path.toAbsolutePath();
-        Path parent = absolute.getParent();
-        if (parent == null) {
-            throw new CommandFailedException(path + " is no file");
-        }
-        String name = String.valueOf(absolute.getFileName());
-        try (Device device = FileDevice.open(parent)) {
-            SegmentId segment = segmentOf(device, name);
-            if (withEvents && !tombstones.loadAround(absolute.normalize(), segment, store)) {
+        LooseSegment segment = segmentAt(path);
+        if (withEvents) {
+            List<List<LooseSegment>> logs = logsAround(segment, store);
+            if (logs.isEmpty()) {
                 onIsolated.run();
             }
-            DeviceFile file = device.openForReading(name);
-            progress.plan(file.size());
-            walk(
-                    path.toString(),
-                    FrameScan.of(file, segment, path.toString(), SegmentFile.UNKNOWN_END, progress),
-                    this::printFrame);
+            tombstones.loadAll(List.of(segment));
+            Optional<List<Position>> nextCheckpoint = Optional.empty();
+            for (List<LooseSegment> log : logs) {
+                tombstones.loadAll(log);
+                for (LooseSegment other : log) {
+                    if (nextCheckpoint.isEmpty() && other.id().equals(segment.id().next())) {
+                        nextCheckpoint = other.checkpoint();
+                    }
+                }
+            }
+            if (!tombstones.isEmpty()) {
+                replaced =
+                        ReplacedFrames.in(segment.scan(path.toString(), progress), nextCheckpoint);
+            }
         }
+        walk(path.toString(), segment.scan(path.toString(), progress), this::printFrame);
     }
 
-    private static SegmentId segmentOf(Device device, String name) throws IOException {
-        ByteBuffer head = ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES);
-        try (DeviceFile file = device.openForReading(name)) {
-            file.read(head, 0);
+    private static List<List<LooseSegment>> logsAround(LooseSegment segment, @Nullable Path store)
+            throws IOException {
+        List<List<LooseSegment>> logs = new ArrayList<>(segment.enclosingLogs());
+        if (store != null) {
+            List<LooseSegment> log = segment.logIn(store);
+            if (log.isEmpty() && logs.isEmpty()) {
+                throw new CommandFailedException(store + " is not the store of " + segment.path());
+            }
+            if (!logs.contains(log)) {
+                logs.add(log);
+            }
+        }
+        return logs;
+    }
+
+    private static LooseSegment segmentAt(Path path) throws IOException {
+        Path absolute = path.toAbsolutePath().normalize();
+        if (absolute.getParent() == null) {
+            throw new CommandFailedException(path + " is no file");
         }
         try {
-            return SegmentHeader.decode(head, device.describe(name)).segment();
+            return LooseSegment.of(absolute);
         } catch (CorruptSegmentException e) {
             throw new CommandFailedException(
                     e.getMessage()
@@ -227,13 +246,30 @@ final class Dump {
     private void walk(StoreFiles store, SegmentFile segment, Taker taker) throws IOException {
         String name = store.describe(segment.id().dataFile());
         switch (segment.kind()) {
-            case SEALED, OPEN -> walk(name, store.scan(segment, false, progress), taker);
+            case SEALED, OPEN -> {
+                replaced = replacedIn(store, segment);
+                walk(name, store.scan(segment, false, progress), taker);
+            }
             case NOT_BEGUN -> {}
             case MISSING -> {
                 damaged = true;
                 printer.missing(name);
             }
         }
+    }
+
+    private Set<Long> replacedIn(StoreFiles store, SegmentFile segment) throws IOException {
+        if (tombstones.isEmpty() || !store.meta().features().contains(Features.REPLICAS)) {
+            return Set.of();
+        }
+        SegmentId next = segment.id().next();
+        Optional<List<Position>> nextCheckpoint =
+                segment.kind() == Kind.SEALED && store.device().exists(next.dataFile())
+                        ? store.checkpoint(next)
+                        : Optional.empty();
+        progress.plan(segment.lengthBytes());
+        return ReplacedFrames.in(
+                store.scan(segment, /* uncached= */ false, progress), nextCheckpoint);
     }
 
     private void walk(String name, FrameScan scan, Taker taker) throws IOException {
@@ -264,7 +300,7 @@ final class Dump {
 
     private void printEvents(String file, FrameReader stored, Predicate<FrameReader> wanted)
             throws IOException {
-        if (stored.kind().isLogEntry()) {
+        if (stored.kind().isLogEntry() && !replaced.contains(stored.fileOffset())) {
             FrameReader frame = tombstones.applyTo(stored);
             frame.rewindEvents();
             while (frame.nextEvent()) {

@@ -9,9 +9,6 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.StreamCounts;
-import io.sierra.storage.io.Device;
-import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameEraser;
 import io.sierra.storage.segment.FrameReader;
@@ -21,8 +18,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -32,7 +27,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntToLongFunction;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The tombstones of a bucket, read from its files. They hide events whose contents stay on disk
@@ -110,77 +104,16 @@ final class Tombstones {
         return first;
     }
 
-    /**
-     * Loads the tombstones for one segment file: its own, and those of the store or backup target
-     * that contains it.
-     *
-     * @param store that the file belongs to; null to search the file's parent directories
-     * @return false if no store or backup target was found
-     */
-    boolean loadAround(Path file, SegmentId segment, @Nullable Path store) throws IOException {
-        read(file, segment);
-        endLog();
-        if (store != null) {
-            loadFromStore(store, segment);
-        }
-        for (Path root = file.getParent(); root != null; root = root.getParent()) {
-            if (Files.isDirectory(root.resolve(SegmentId.segmentsDirectory(segment.bucketId())))) {
-                loadFromStore(root, segment);
-                return true;
-            }
-            if (Files.exists(root.resolve("store-id"))) {
-                loadFromTarget(root, segment);
-                return true;
-            }
-        }
-        return store != null;
-    }
-
     /** Loads applied tombstones too, because a file may be a copy from before its compaction. */
-    private void loadFromStore(Path root, SegmentId first) throws IOException {
-        for (Path directory : list(root.resolve(SegmentId.segmentsDirectory(first.bucketId())))) {
-            int number = SegmentId.numberOf(String.valueOf(directory.getFileName()));
-            Path file = directory.resolve("data.evts");
-            if (number >= first.segmentNumber()
-                    && (Files.exists(file) || Files.isSymbolicLink(file))) {
-                read(file, numbered(first, number));
-            }
+    void loadAll(List<LooseSegment> log) throws IOException {
+        for (LooseSegment segment : log) {
+            read(segment.scan(segment.path().toString(), progress), _ -> 0);
         }
         endLog();
     }
 
-    private void loadFromTarget(Path root, SegmentId first) throws IOException {
-        for (Path file : list(root.resolve("segments/%05d".formatted(first.bucketId())))) {
-            String name = String.valueOf(file.getFileName());
-            int number = SegmentId.numberOf(name.split("-", -1)[0]);
-            if (number >= first.segmentNumber() && name.endsWith(".evts")) {
-                read(file, numbered(first, number));
-                endLog(); // the files are of several backups
-            }
-        }
-    }
-
-    private static SegmentId numbered(SegmentId sibling, int number) {
-        return new SegmentId(sibling.bucketId(), number, sibling.storeSalt());
-    }
-
-    private static List<Path> list(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.sorted().toList();
-        }
-    }
-
-    private void read(Path path, SegmentId segment) throws IOException {
-        try (Device device = FileDevice.open(path.resolveSibling(""))) {
-            DeviceFile file = device.openForReading(String.valueOf(path.getFileName()));
-            progress.plan(file.size());
-            read(
-                    FrameScan.of(file, segment, path.toString(), SegmentFile.UNKNOWN_END, progress),
-                    _ -> 0);
-        }
+    boolean isEmpty() {
+        return hidden.isEmpty();
     }
 
     private void read(FrameScan scan, IntToLongFunction firstNumber) throws IOException {

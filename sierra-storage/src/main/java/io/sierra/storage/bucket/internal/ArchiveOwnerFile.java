@@ -1,0 +1,32 @@
+package io.sierra.storage.bucket.internal;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The file that names the data directory to which a directory in an archive belongs. */
+public final class ArchiveOwnerFile {
+    public static final String NAME = "data-directory";
+
+    /** The subdirectory of the owner whose identity the file holds. */
+    public static final String IDENTIFIED = "buckets";
+
+    private static final Pattern TEXT =
+            Pattern.compile("(.+)[/\\\\]" + IDENTIFIED + ", inode .*\n");
+
+    private ArchiveOwnerFile() {}
+
+    /** Returns the data directory that owns a directory; empty if that is not in an archive. */
+    public static Optional<Path> ownerOf(Path directory) throws IOException {
+        Path file = directory.resolve(NAME);
+        if (!Files.isRegularFile(file)) {
+            return Optional.empty();
+        }
+        Matcher text = TEXT.matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+        return text.matches() ? Optional.of(Path.of(text.group(1))) : Optional.empty();
+    }
+}
