@@ -16,11 +16,13 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +54,10 @@ final class LaterErasures {
     private final Map<String, Found> byFile = new HashMap<>();
 
     /** Place of an event. */
-    private record Place(int partitionId, long sequence) {}
+    private record Place(int partitionId, long sequence) {
+        static final Comparator<Place> ORDER =
+                Comparator.comparingInt(Place::partitionId).thenComparingLong(Place::sequence);
+    }
 
     /** An event and where it is. */
     private record Marked(Place place, int segmentNumber, Mark mark) {}
@@ -63,14 +68,25 @@ final class LaterErasures {
     /**
      * Contents of some segments.
      *
-     * @param orders in the order of the files
+     * @param orders by partition, then sequence
+     * @param firstSequences the lowest sequence of any entry, by partition id
      * @param marks of the last events up to {@link #lastSequences}, by partition id
      * @param snapshots the kinds of snapshot stored after the restored backup
      */
     private record Found(
-            Map<Place, Tombstone> orders, Map<Integer, Marked> marks, Set<Snapshot> snapshots) {
+            NavigableMap<Place, Tombstone> orders,
+            Map<Integer, Long> firstSequences,
+            Map<Integer, Marked> marks,
+            Set<Snapshot> snapshots) {
         Found() {
-            this(new LinkedHashMap<>(), new HashMap<>(), new HashSet<>());
+            this(new TreeMap<>(Place.ORDER), new HashMap<>(), new HashMap<>(), new HashSet<>());
+        }
+
+        /** On a replica, an entry replaces the uncommitted ones from its sequence on. */
+        void onEntry(int partitionId, long sequence) {
+            firstSequences.merge(partitionId, sequence, Math::min);
+            orders.subMap(new Place(partitionId, sequence), new Place(partitionId, Long.MAX_VALUE))
+                    .clear();
         }
     }
 
@@ -177,6 +193,7 @@ final class LaterErasures {
                     found = read(copy);
                     byFile.put(copy.file(), found);
                 }
+                found.firstSequences.forEach(all::onEntry);
                 all.orders.putAll(found.orders);
                 all.marks.putAll(found.marks);
                 all.snapshots.addAll(found.snapshots);
@@ -195,8 +212,12 @@ final class LaterErasures {
         try (FrameWalk frames = source.walk(copy, idOf(copy))) {
             while (frames.next()) {
                 DamagedRange damage = frames.damage();
-                if (damage == null && frames.frame().kind().hasEvents()) {
-                    note(frames.frame(), found);
+                if (damage == null && frames.frame().kind().isLogEntry()) {
+                    FrameReader entry = frames.frame();
+                    found.onEntry(entry.partitionId(), entry.firstSequence());
+                    if (entry.kind().hasEvents()) {
+                        note(entry, found);
+                    }
                 } else if (damage != null && !manifest.segments().contains(copy)) {
                     listener.damaged(damage.problem() + NOT_APPLIED);
                 }
