@@ -191,7 +191,9 @@ final class SnapshotImport implements AutoCloseable {
         }
         if (!refused.isEmpty()) {
             throw new CommandFailedException(
-                    "the events were imported, but not all snapshots: "
+                    "the events were imported, but not all snapshots. Repeat the import with"
+                        + " --renumber before an application loads these streams, or it may compute"
+                        + " a wrong state: "
                             + MISMATCH.formatted(StreamRef.list(refused)));
         }
     }

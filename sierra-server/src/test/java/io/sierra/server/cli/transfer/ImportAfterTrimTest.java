@@ -152,7 +152,7 @@ final class ImportAfterTrimTest {
         source.snapshot("whole", ++clock);
         Path file = export();
 
-        assertRefused(importFrom(file, /* isPipe= */ true), "--renumber");
+        assertRefused(importFrom(file, /* isPipe= */ true), "Repeat the import with --renumber");
         assertThat(target.snapshots("s")).isEmpty();
         assertThat(target.snapshots("whole")).containsExactly("x");
 
