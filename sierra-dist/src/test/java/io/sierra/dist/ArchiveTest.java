@@ -80,8 +80,8 @@ class ArchiveTest {
                 .contains(
                         "sierradb-" + Installation.VERSION + "/bin/sierradb",
                         "sierradb:" + Installation.VERSION);
-        for (String page : List.of("docs/client.md", "docs/embedded.md")) {
-            assertThat(Files.readString(installation.home().resolve(page)))
+        for (String page : List.of("client.md", "embedding.md", "spring.md", "testing.md")) {
+            assertThat(Files.readString(installation.home().resolve("docs/java/" + page)))
                     .contains("<version>" + Installation.VERSION + "</version>");
         }
 

@@ -1,5 +1,5 @@
 /**
- * The client as beans of Spring Boot; docs/spring.md is the manual. {@link
+ * The client as beans of Spring Boot; docs/java/spring.md is the manual. {@link
  * io.sierra.spring.SierraAutoConfiguration} has the beans, {@link io.sierra.spring.Processors} runs
  * the annotated methods.
  */

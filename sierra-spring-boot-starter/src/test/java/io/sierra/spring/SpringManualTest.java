@@ -3,6 +3,7 @@ package io.sierra.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -10,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The examples of docs/spring.md are parts of sources that run in tests. */
+/** The examples of docs/java/spring*.md are parts of sources that run in tests. */
 class SpringManualTest {
     private static final Pattern EXAMPLE = Pattern.compile("(?ms)^```java\n(.*?)^```$");
 
@@ -24,11 +25,15 @@ class SpringManualTest {
                 }
             }
         }
+        StringBuilder manual = new StringBuilder();
+        try (DirectoryStream<Path> pages =
+                Files.newDirectoryStream(Path.of("../docs/java"), "spring*.md")) {
+            for (Path page : pages) {
+                manual.append(Files.readString(page));
+            }
+        }
         List<String> examples =
-                EXAMPLE.matcher(Files.readString(Path.of("../docs/spring.md")))
-                        .results()
-                        .map(example -> example.group(1))
-                        .toList();
+                EXAMPLE.matcher(manual).results().map(example -> example.group(1)).toList();
         assertThat(examples)
                 .hasSizeGreaterThan(5)
                 .allMatch(example -> sources.indexOf(stripped(example)) >= 0);

@@ -44,15 +44,16 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that the examples of docs/client.md are in this file, compile and work. */
+/** Checks that the client's examples in docs/java are in this file, compile and work. */
 @IntegrationTest
 class ClientManualTest {
-    private static final Path MANUAL = Path.of("..", "docs", "client.md");
+    private static final Path MANUAL = Path.of("..", "docs", "java");
     private static final Path HERE =
             Path.of("src/test/java/io/sierra/client/test/ClientManualTest.java");
     private static final Pattern EXAMPLE =
@@ -92,7 +93,7 @@ class ClientManualTest {
     @Test
     void examplesAreInThisFile() throws IOException {
         String here = stripped(Files.readString(HERE));
-        Matcher example = EXAMPLE.matcher(Files.readString(MANUAL));
+        Matcher example = EXAMPLE.matcher(clientPages());
         int count = 0;
         while (example.find()) {
             if (example.group(1).contains("void main(")) {
@@ -107,13 +108,13 @@ class ClientManualTest {
             assertThat(here).contains(stripped(code));
             count++;
         }
-        assertThat(count).isGreaterThan(7);
+        assertThat(count).isGreaterThan(15);
     }
 
     @Test
     @SystemTest
     void wholeApplication_runs(@TempDir Path folder) throws Exception {
-        Matcher program = EXAMPLE.matcher(Files.readString(MANUAL));
+        Matcher program = EXAMPLE.matcher(Files.readString(MANUAL.resolve("client.md")));
         while (program.find() && !program.group(1).contains("void main(")) {
             // The example is about something else.
         }
@@ -132,6 +133,20 @@ class ClientManualTest {
             String output = new String(run.getInputStream().readAllBytes(), UTF_8);
             assertThat(output).isEqualTo("Placed[customer=c-9, total=12.50]\nPaid[payment=p-1]\n");
         }
+    }
+
+    /** Returns all pages except those that SpringManualTest and ReadmeTest check. */
+    private static String clientPages() throws IOException {
+        StringBuilder text = new StringBuilder();
+        try (Stream<Path> pages = Files.list(MANUAL)) {
+            for (Path page : pages.toList()) {
+                String name = page.getFileName().toString();
+                if (!name.startsWith("spring") && !name.equals("embedding.md")) {
+                    text.append(Files.readString(page));
+                }
+            }
+        }
+        return text.toString();
     }
 
     /** Removes white space: examples in the manual are not indented. */
@@ -230,7 +245,7 @@ class ClientManualTest {
                             new Pay("p-4"),
                             CommandId.of(idempotencyKey),
                             Metadata.NONE);
-            System.out.println(outcome.repeated() ? "was paid before" : "paid: " + outcome.state());
+            System.out.println(outcome.repeated() ? "already paid" : "paid: " + outcome.state());
             assertThat(outcome.state()).isEqualTo(new Order(ZERO));
 
             orders.append("{shop-1}:customer-9", ExpectedVersion.empty(), PLACED);
@@ -333,7 +348,7 @@ class ClientManualTest {
             TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
             orders.append("customer-9", ExpectedVersion.empty(), PLACED);
             Erased erased = client.erase("customer-9", CommandId.of("request 117"));
-            System.out.println(erased.events() + " events have no contents any more");
+            System.out.println(erased.events() + " events erased");
             assertThat(orders.read("customer-9")).isEmpty();
             assertThat(client.isErasedFromFiles("customer-9")).isFalse();
         }

@@ -95,7 +95,7 @@ class ReadmeTest {
     @Test
     void theJavaProgramWorks(@TempDir Path directory) throws Exception {
         Matcher program =
-                JAVA_PROGRAM.matcher(Files.readString(Path.of("..", "docs", "embedded.md")));
+                JAVA_PROGRAM.matcher(Files.readString(Path.of("..", "docs/java/embedding.md")));
         assertThat(program.find()).isTrue();
         Path folder = Files.createDirectories(directory.resolve("com/example"));
         Path source = Files.writeString(folder.resolve("Orders.java"), program.group(1));
