@@ -93,7 +93,7 @@
 
     <!-- What Agrona, Netty and mapped files want of the JVM, so that no warning greets the user. -->
     <jvm.flags>--enable-native-access=ALL-UNNAMED --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.flags>
-    <!-- The tiers of docs/testing.md. The profiles system and named-tests select other tests. -->
+    <!-- The tiers of docs/internals/testing.md. The profiles system and named-tests select other tests. -->
     <tests.unit.phase>test</tests.unit.phase>
     <tests.unit.tags>!integration &amp; !system</tests.unit.tags>
     <tests.integration.phase>integration-test</tests.integration.phase>

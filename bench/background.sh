@@ -10,7 +10,7 @@
 # measured in turns, and the medians of all rounds are compared. They are compared with the median of "nothing else"
 # and "nothing else, once more" together; what the two differ by is chance.
 #
-# A file system in memory has no stalls, and shows what the server itself costs (docs/benchmarks.md has the commands).
+# A file system in memory has no stalls, and shows what the server itself costs (docs/internals/benchmarks.md has the commands).
 #
 # Also: RATE (appends a second), SECONDS_EACH (of a row), EVENTS (of the store that is merged and scrubbed), BENCH_DIR
 # (the disk; 8 GB), SIERRADB (the launcher), SIERRA_PORT. Needs redis-cli and a JDK.

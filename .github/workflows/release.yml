@@ -1,4 +1,4 @@
-# Runs bin/release for a version that somebody types in. docs/releasing.md names the secrets.
+# Runs bin/release for a version that somebody types in. docs/internals/releasing.md names the secrets.
 name: release
 
 on:

@@ -30,6 +30,7 @@
       <excludes>
         <!-- What running the examples leaves. -->
         <exclude>docs/examples/package*.json</exclude>
+        <exclude>docs/examples/*/**/*.md</exclude>
       </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

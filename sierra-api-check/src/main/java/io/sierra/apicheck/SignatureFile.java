@@ -14,7 +14,8 @@ import java.util.TreeSet;
 /** The listed API of one module: the name of each type, followed by its indented lines. */
 final class SignatureFile {
     private static final String HEADER =
-            "# The public API of this module in all releases. See docs/api-compatibility.md.\n";
+            "# The public API of this module in all releases. See"
+                    + " docs/internals/api-compatibility.md.\n";
     private static final List<String> SECTIONS =
             List.of("is", "extends", "components", "extensible", "requires");
     private static final Comparator<String> LINE_ORDER =

@@ -14,26 +14,25 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * The tables in docs/storage.md are the only ones of the file formats. They say what the code says.
- */
+/** Checks the manual's tables of the file formats against the offsets in the code. */
 class StorageDocumentTest {
-    private static final Path DOCUMENT = Path.of("..", "docs", "storage.md");
+    private static final Path PAGES = Path.of("..", "docs", "internals");
     private static final String CONSTANT_END = "_OFFSET";
     private static final Pattern ROW = Pattern.compile("^\\| (\\d+) \\| \\d+ \\| (\\w+) \\|.*");
 
     @ParameterizedTest
     @CsvSource({
-        "Segment header, segment.SegmentHeader",
-        "Frame, segment.FrameLayout",
-        "Events, segment.EventLayout",
-        "Header of an index file, index.IndexFileHeader",
-        "Entries of `EIDX`, index.EventEntry",
-        "Entries of `PIDX`, index.SeriesEntry",
-        "Catalogue, catalogue.RowFileHeader"
+        "file-format.md, Segment header, segment.SegmentHeader",
+        "file-format.md, Frame header, segment.FrameLayout",
+        "file-format.md, Events, segment.EventLayout",
+        "index-format.md, Index header, index.IndexFileHeader",
+        "index-format.md, Event id entries, index.EventEntry",
+        "index-format.md, Partition and stream entries, index.SeriesEntry",
+        "index-format.md, Catalog header, catalogue.RowFileHeader"
     })
-    void tableHasTheOffsetsOfTheCode(String heading, String className) throws Exception {
-        Map<Integer, String> documented = fieldsUnder(heading);
+    void tableHasTheOffsetsOfTheCode(String page, String heading, String className)
+            throws Exception {
+        Map<Integer, String> documented = fieldsUnder(PAGES.resolve(page), heading);
         Map<Integer, String> constants = constantsOf(className);
 
         assertThat(documented).hasSizeGreaterThan(1);
@@ -44,10 +43,10 @@ class StorageDocumentTest {
     }
 
     /** Fields by offset, without reserved ones. */
-    private static Map<Integer, String> fieldsUnder(String heading) throws IOException {
+    private static Map<Integer, String> fieldsUnder(Path page, String heading) throws IOException {
         Map<Integer, String> fields = new TreeMap<>();
-        Files.readAllLines(DOCUMENT).stream()
-                .dropWhile(line -> !line.startsWith("### " + heading))
+        Files.readAllLines(page).stream()
+                .dropWhile(line -> !line.equals("### " + heading))
                 .skip(1)
                 .takeWhile(line -> !line.startsWith("#"))
                 .map(ROW::matcher)

@@ -12,10 +12,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of a partition: the protocol of {@code docs/replication.md}, whose rules the comments
- * name, as a state machine. Inputs are messages, time and completed syncs; outputs go to its {@link
- * ReplicaLog} and its {@link ReplicaActions}. It has no thread, clock, disk or source of random
- * numbers of its own, so that a simulator runs the same class as a server.
+ * One replica of a partition: the protocol of {@code docs/internals/replication.md}, whose rules
+ * the comments name, as a state machine. Inputs are messages, time and completed syncs; outputs go
+ * to its {@link ReplicaLog} and its {@link ReplicaActions}. It has no thread, clock, disk or source
+ * of random numbers of its own, so that a simulator runs the same class as a server.
  *
  * <p>The owner calls {@link #flush} after some inputs. A leader sends its messages then, once for
  * all of them.

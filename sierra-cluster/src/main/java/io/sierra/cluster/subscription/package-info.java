@@ -2,7 +2,7 @@
  * From watermark to subscriber: subscriptions and long polls read the log from any position and
  * follow it at its end, at the pace of the one who reads. A {@link Subscription} or {@link
  * LongPoll} reads by itself; a {@link PartitionTail} tells it when there is more.
- * docs/ARCHITECTURE.md, section 5, tells why.
+ * docs/internals/architecture.md#subscriptions tells why.
  *
  * <p><b>Latest.</b> The watermark at the time of the command fixes where LATEST is. The version of
  * a stream there is looked up later, by a thread that may wait for the disk.

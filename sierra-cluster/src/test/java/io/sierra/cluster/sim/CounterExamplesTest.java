@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Steps by which a protocol without one of its rules loses something, numbered as in {@code
- * docs/replication.md}. A log always begins with the list of members, as entry 1.
+ * docs/internals/replication.md}. A log always begins with the list of members, as entry 1.
  */
 @IntegrationTest
 final class CounterExamplesTest {

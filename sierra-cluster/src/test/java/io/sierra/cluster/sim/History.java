@@ -14,8 +14,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * History of all replicas together, checked against the invariants of {@code docs/replication.md}.
- * A violation ends the run.
+ * History of all replicas together, checked against the invariants of {@code
+ * docs/internals/replication.md}. A violation ends the run.
  */
 final class History {
     /** Leaders by term: member and start of the process. */

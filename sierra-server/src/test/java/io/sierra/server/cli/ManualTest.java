@@ -21,6 +21,10 @@ import org.junit.jupiter.api.Test;
 @IntegrationTest
 class ManualTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+
+    /** Has no pages, but running the examples downloads libraries that do. */
+    private static final Path EXAMPLES = ROOT.resolve("docs/examples");
+
     private static final List<String> SOURCES =
             List.of(
                     "bench",
@@ -38,21 +42,22 @@ class ManualTest {
                     "sierra-system-tests/src",
                     "sierra-testcontainers/src");
     private static final Pattern LINK = Pattern.compile("\\[([^\\]]*)]\\(([^)#]*)#?([^)]*)\\)");
+    private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
     private static final Pattern CLASS_NAME = Pattern.compile("`(\\w+)`");
     private static final Pattern COMMAND =
             Pattern.compile("(?m)^(?: {4}.* |\\$ (?:\\w+=\\S+ )?)?(?:\\S*/)?sierradb (.*)$");
-    private static final Pattern REDIRECTION = Pattern.compile(" *[<>|].*");
+    private static final Pattern REDIRECTION = Pattern.compile(" *[<>|&].*");
 
-    /** References such as docs/storage.md, section 4. */
+    /** References such as docs/internals/testing.md#tiers. */
     private static final Pattern REFERENCE =
-            Pattern.compile("\\bdocs/[\\w./-]*\\w(?:, section (\\d+))?");
+            Pattern.compile("\\b(?<!src/)(docs/[\\w./-]*\\w)(?:#([\\w-]+))?");
 
     @Test
     void linksLeadSomewhere() throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path page : pages()) {
-            for (MatchResult link : matches(LINK, Files.readString(page))) {
+            for (MatchResult link : matches(LINK, prose(page))) {
                 if (!link.group(2).contains(":") && !leadsSomewhere(page, link)) {
                     broken.add(ROOT.relativize(page) + ": " + link.group());
                 }
@@ -70,10 +75,17 @@ class ManualTest {
                 !target.toString().endsWith(".java")
                         || matches(CLASS_NAME, link.group(1)).stream()
                                 .allMatch(name -> target.endsWith(name.group(1) + ".java"));
-        return isNamedRight
-                && (link.group(3).isEmpty()
-                        || matches(HEADING, Files.readString(target)).stream()
-                                .anyMatch(heading -> anchor(heading).equals(link.group(3))));
+        return isNamedRight && (link.group(3).isEmpty() || hasAnchor(target, link.group(3)));
+    }
+
+    private static boolean hasAnchor(Path page, String anchor) throws IOException {
+        return matches(HEADING, prose(page)).stream()
+                .anyMatch(heading -> anchor(heading).equals(anchor));
+    }
+
+    /** Text without code blocks, whose contents may look like links or headings. */
+    private static String prose(Path page) throws IOException {
+        return CODE_BLOCK.matcher(Files.readString(page)).replaceAll("");
     }
 
     /** The anchor of a heading on the usual sites. */
@@ -102,12 +114,9 @@ class ManualTest {
     }
 
     private static boolean isThere(MatchResult reference) throws IOException {
-        String section = reference.group(1);
-        Path file = ROOT.resolve(reference.group().split(",", 2)[0]);
-        return Files.exists(file)
-                && (section == null
-                        || matches(HEADING, Files.readString(file)).stream()
-                                .anyMatch(heading -> heading.group(1).startsWith(section + ". ")));
+        Path file = ROOT.resolve(reference.group(1));
+        String anchor = reference.group(2);
+        return Files.exists(file) && (anchor == null || hasAnchor(file, anchor));
     }
 
     @Test
@@ -136,15 +145,17 @@ class ManualTest {
     }
 
     private static List<Path> pages() throws IOException {
-        try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
+        try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
             return Stream.concat(
                             Stream.of(
                                             "README.md",
                                             "CHANGELOG.md",
+                                            "CONTRIBUTING.md",
                                             "docker/README.md",
                                             "deploy/kubernetes/README.md")
                                     .map(ROOT::resolve),
-                            docs.filter(file -> file.toString().endsWith(".md")))
+                            docs.filter(file -> file.toString().endsWith(".md"))
+                                    .filter(file -> !file.startsWith(EXAMPLES)))
                     .toList();
         }
     }

@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
  * ({@link LastSegmentRecovery}), which is quick; {@link RecoveredBucket#open} rebuilds missing
  * indexes of sealed segments, which is not.
  *
- * <p>docs/storage.md, section 4, has the rules: each finding and its treatment.
+ * <p>docs/internals/recovery.md has the rules: each finding and its treatment.
  */
 public final class BucketRecovery {
     private final int bucketId;

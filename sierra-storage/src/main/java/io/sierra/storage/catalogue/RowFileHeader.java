@@ -7,8 +7,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * First {@value #LENGTH} bytes of a catalogue's file. docs/storage.md, section 3, has the table
- * with what the fields mean.
+ * First {@value #LENGTH} bytes of a catalogue's file. docs/internals/index-format.md#catalog-header
+ * has the table with what the fields mean.
  *
  * @param firstNanos time of the earliest event in these segments
  * @param lastNanos of the latest one; less than the first if there is none

@@ -7,7 +7,8 @@
  * more consecutive segments, or of a part of one. {@link io.sierra.storage.catalogue.SegmentRows}
  * makes the rows of a segment, {@link io.sierra.storage.catalogue.MergedRows} shows several files
  * as one, {@link io.sierra.storage.catalogue.RowFileWriter} writes a file and {@link
- * io.sierra.storage.catalogue.RowFile} reads it. docs/storage.md, section 3, has the format.
+ * io.sierra.storage.catalogue.RowFile} reads it. docs/internals/index-format.md#catalog has the
+ * format.
  */
 @NullMarked
 package io.sierra.storage.catalogue;

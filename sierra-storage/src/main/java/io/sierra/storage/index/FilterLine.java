@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 
 /**
  * One line of the filter in front of an index's entries: a part of a blocked bloom filter, and the
- * number of its first entry. It is one cache line long. docs/storage.md, section 3, tells which
- * bits a key has.
+ * number of its first entry. It is one cache line long. docs/internals/index-format.md#bloom-filter
+ * tells which bits a key has.
  *
  * <p>A key has one line, chosen by its hash's upper bits so that keys in ascending order have lines
  * in ascending order: a filter of any length is written front to back without holding it in memory,

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * First {@value #LENGTH} bytes of an index file's payload; the first block's checksum covers it.
- * docs/storage.md, section 3, has the table of the fields.
+ * docs/internals/index-format.md#index-header has the table of the fields.
  *
  * <p>After it follow {@link FilterLine}s, entries ({@link EventEntry} or {@link SeriesEntry}) and
  * postings, each padded with zeros until the payload so far is a multiple of {@value

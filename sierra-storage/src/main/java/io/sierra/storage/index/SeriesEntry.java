@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 /**
  * The events of one stream or partition in one segment, or a piece of them: after lost numbers,
  * another entry of the same key continues. Sorted by key (unsigned), then first number.
- * docs/storage.md, section 3, has the table of the fields.
+ * docs/internals/index-format.md#partition-and-stream-entries has the table of the fields.
  */
 final class SeriesEntry {
     static final int KEY_HIGH_OFFSET = 0;

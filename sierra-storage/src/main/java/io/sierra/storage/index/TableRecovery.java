@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Chooses the tables to start with, whatever an earlier process left: the largest runs that are
  * whole, the indexes of segments that none of these covers, and else those of their parts.
- * docs/storage.md, section 4, has the rules.
+ * docs/internals/recovery.md#missing-or-invalid-files has the rules.
  */
 final class TableRecovery {
     private static final Logger log = LoggerFactory.getLogger(TableRecovery.class);

@@ -38,10 +38,10 @@
  * <ul>
  *   <li><b>In memory</b>: {@link OpenIndex}, which holds {@link OpenEvents} and two {@link
  *       OpenSeries}. A <i>series</i> is a stream or a partition: a key with consecutive numbers.
- *   <li><b>A file</b>: docs/storage.md, section 3, has its layout. {@link IndexFileHeader}, {@link
- *       FilterLine}, {@link EventEntry}, {@link SeriesEntry} and {@link IndexBlock} know the
- *       offsets. {@link IndexWriting} writes it; {@link EventIndexFile} and {@link SeriesIndexFile}
- *       read it.
+ *   <li><b>A file</b>: docs/internals/index-format.md#index-files has its layout. {@link
+ *       IndexFileHeader}, {@link FilterLine}, {@link EventEntry}, {@link SeriesEntry} and {@link
+ *       IndexBlock} know the offsets. {@link IndexWriting} writes it; {@link EventIndexFile} and
+ *       {@link SeriesIndexFile} read it.
  *   <li><b>A look-up</b>: {@link Lookups} asks the {@link SealedTable}s of a {@link Snapshot}, of
  *       which {@link RecentStreams} and {@link Candidates} select those that may have the key.
  *   <li><b>Merging</b>: {@link MergePlan} chooses, {@link MergeLanes} says when, {@link

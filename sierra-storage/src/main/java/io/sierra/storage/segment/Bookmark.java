@@ -9,8 +9,8 @@ import java.util.List;
 
 /**
  * Place in a segment from which on it can be read without the frames before: all that a checkpoint
- * and its carried entries would tell if a new segment began there. docs/storage.md, section 3, has
- * the table of its fields.
+ * and its carried entries would tell if a new segment began there.
+ * docs/internals/index-format.md#parts-and-bookmarks has the table of its fields.
  *
  * @param fileOffset of the next frame; everything before it is durable
  * @param positions confirmed ends of the partitions that have one

@@ -8,8 +8,8 @@ import java.util.List;
 
 /**
  * Body of the first frame of a segment: the position of each partition of the bucket that has ever
- * been written to. With it recovery needs to read no older segment. docs/storage.md, section 2, has
- * the table of its fields.
+ * been written to. With it recovery needs to read no older segment.
+ * docs/internals/file-format.md#segment-checkpoint has the table of its fields.
  *
  * <p>A position is the confirmed end of the partition. Entries that were unconfirmed then are
  * repeated right after the checkpoint, and the high half of the frame's transaction id is their

@@ -2,7 +2,7 @@ package io.sierra.storage.segment;
 
 /**
  * Offsets of the fields of an event in the body of a frame; events follow each other without a gap.
- * docs/storage.md, section 2, has the table of their meanings.
+ * docs/internals/file-format.md#events has the table of their meanings.
  */
 final class EventLayout {
     static final int EVENT_ID_OFFSET = 0;

@@ -2,7 +2,7 @@ package io.sierra.storage.segment;
 
 /**
  * Offsets of the fields of a frame: one entry of the log, usually the events of one transaction.
- * docs/storage.md, section 2, has the table of their meanings.
+ * docs/internals/file-format.md#frame-header has the table of their meanings.
  *
  * <p>The checksums and {@code durableEnd} belong to this copy of the frame, {@code watermark} to
  * the moment it was written; all the rest is the same on every replica and is what the digest

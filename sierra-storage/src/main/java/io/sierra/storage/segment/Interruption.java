@@ -6,7 +6,8 @@ package io.sierra.storage.segment;
  * <p>A write that was never synced may be on disk in part: a truncated tail, never acknowledged. A
  * frame that was durable and no longer verifies is corruption, and may have been acknowledged.
  * Every frame holds the durable end of its segment when it was made, and the largest such end in
- * any valid frame after p decides. docs/storage.md, section 4, has all rules in their order.
+ * any valid frame after p decides. docs/internals/recovery.md#torn-write-or-corruption has all
+ * rules in their order.
  */
 public enum Interruption {
     /** Nothing was written there. */

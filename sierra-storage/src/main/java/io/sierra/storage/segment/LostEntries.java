@@ -9,8 +9,8 @@ import java.util.List;
 /**
  * Permanently lost entries of a partition, which a frame replaces: the log continues after it as if
  * they were there. Only a repair writes such a frame, because somebody has accepted the loss.
- * docs/storage.md, section 2, has the table of its fields, three of which replace others of the
- * header.
+ * docs/internals/file-format.md#lost-and-gone-frames has the table of its fields, three of which
+ * replace others of the header.
  *
  * <p>There is a frame for each partition: without a body it takes no more room than any entry had,
  * so it fits wherever one was. It names the exact loss and not an upper limit, which would hide

@@ -8,8 +8,8 @@ import java.nio.ByteOrder;
 import java.util.UUID;
 
 /**
- * First {@value #LENGTH_BYTES} bytes of a {@code data.evts} file, written once. docs/storage.md,
- * section 2, has the table of the fields.
+ * First {@value #LENGTH_BYTES} bytes of a {@code data.evts} file, written once.
+ * docs/internals/file-format.md#segment-header has the table of the fields.
  */
 public record SegmentHeader(
         SegmentId segment,

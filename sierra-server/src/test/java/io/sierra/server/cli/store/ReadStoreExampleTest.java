@@ -31,8 +31,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * {@code docs/examples/read_store.py}, which is written from docs/storage.md alone, reads what the
- * store has written.
+ * {@code docs/examples/read_store.py}, which is written from docs/internals/file-format.md alone,
+ * reads what the store has written.
  */
 @SystemTest
 final class ReadStoreExampleTest {

@@ -1,0 +1,159 @@
+# The documentation site. Build it with .ci/site.
+site_name: SierraDB
+site_description: A replicated database for event sourcing that speaks the Redis protocol
+site_dir: target/site
+use_directory_urls: false
+# Once the repository is public, set repo_url. Links to source files then lead there instead of to copies.
+
+theme:
+  name: material
+  font: false # system fonts, so that the site loads nothing from other hosts
+  icon:
+    logo: material/database
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+  features:
+    - content.code.copy
+    - navigation.footer
+    - navigation.indexes
+    - navigation.prune
+    - navigation.tabs
+    - search.highlight
+
+plugins:
+  - search:
+      # Also splits names such as sync.policy and scrub_state into words.
+      separator: '[\s\-,:;!?=\[\]()"`/._]+'
+
+hooks:
+  - .ci/mkdocs/hooks.py
+
+markdown_extensions:
+  - tables
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      # The same anchors as on GitHub.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+exclude_docs: |
+  /examples/lib/
+  /examples/node_modules/
+  /examples/target/
+  /examples/package*.json
+
+# The first four are pointer pages that keep links in released versions working.
+not_in_nav: |
+  /cluster.md
+  /damage.md
+  /operations.md
+  /security.md
+  /repository/README.md
+
+nav:
+  - Start:
+      - index.md
+      - start/install.md
+      - start/quickstart.md
+      - start/tutorial.md
+      - repository/CHANGELOG.md
+  - Concepts:
+      - concepts/streams-and-partitions.md
+      - concepts/guarantees.md
+      - concepts/choosing-a-consumer.md
+      - concepts/deleting-events.md
+      - concepts/comparison.md
+      - concepts/glossary.md
+  - Develop:
+      - develop/concurrency-and-retries.md
+      - develop/transactions.md
+      - develop/unique-values.md
+      - develop/reading-events.md
+      - develop/subscriptions.md
+      - develop/pub-sub.md
+      - develop/polling.md
+      - develop/read-models.md
+      - develop/consumer-groups.md
+      - develop/timers.md
+      - develop/redis-libraries.md
+      - develop/redis-streams.md
+      - develop/redis-streams-groups.md
+  - Java:
+      - java/client.md
+      - java/aggregates.md
+      - java/projections.md
+      - java/testing.md
+      - java/spring.md
+      - java/embedding.md
+  - Operate:
+      - Deployment:
+          - operate/deploy.md
+          - operate/configure.md
+          - repository/docker/README.md
+          - repository/deploy/kubernetes/README.md
+          - operate/cluster.md
+          - operate/cluster-changes.md
+          - operate/upgrade.md
+      - Security:
+          - operate/security.md
+          - operate/permissions.md
+          - operate/tls.md
+      - Monitoring:
+          - operate/monitoring.md
+          - operate/console.md
+      - Data:
+          - operate/backup.md
+          - operate/restore.md
+          - operate/capacity.md
+          - operate/retention.md
+          - operate/retention-clocks.md
+          - operate/cold-storage.md
+          - operate/gdpr.md
+          - operate/import-export.md
+          - operate/import-deleted-events.md
+      - Problems:
+          - operate/troubleshooting.md
+          - operate/disk-full.md
+          - operate/corruption.md
+          - operate/repair.md
+          - operate/data-loss.md
+  - Reference:
+      - Commands:
+          - reference/commands/index.md # hooks.py adds the other command pages
+      - reference/protocol.md
+      - reference/redis-compatibility.md
+      - reference/errors.md
+      - reference/configuration.md
+      - reference/command-line.md
+      - reference/metrics.md
+      - reference/limits.md
+  - Internals:
+      - internals/architecture.md
+      - internals/storage-engine.md
+      - internals/replication.md
+      - internals/threads.md
+      - internals/design-decisions.md
+      - internals/benchmarks.md
+      - On-disk format:
+          - internals/data-directory.md
+          - internals/file-format.md
+          - internals/index-format.md
+          - internals/recovery.md
+      - Contributing:
+          - repository/CONTRIBUTING.md
+          - internals/development.md
+          - internals/testing.md
+          - internals/simulation.md
+          - internals/crash-tests.md
+          - internals/api-compatibility.md
+          - internals/releasing.md
