@@ -90,10 +90,18 @@ nav:
       - develop/redis-streams-groups.md
   - Java:
       - java/client.md
+      - java/events.md
       - java/aggregates.md
+      - java/subscriptions.md
       - java/projections.md
+      - java/reactions.md
+      - java/handler-failures.md
+      - java/versioning.md
+      - java/deleting-events.md
       - java/testing.md
       - java/spring.md
+      - java/spring-configuration.md
+      - java/axon.md
       - java/embedding.md
   - Operate:
       - Deployment:

@@ -95,6 +95,14 @@ class DebianPackageTest {
     }
 
     @Test
+    void data_hasTheSubfoldersOfTheManual() {
+        assertThat(DATA)
+                .containsKeys(
+                        "./usr/share/doc/sierradb/docs/operate/security.md",
+                        "./usr/share/doc/sierradb/docs/reference/commands/eappend.md");
+    }
+
+    @Test
     void data_hasNothingInTheDirectoryOfTheEvents() {
         assertThat(DATA.keySet()).noneMatch(name -> name.startsWith("./var"));
         assertThat(entry(DATA, "etc/sierradb/sierra.toml").text())

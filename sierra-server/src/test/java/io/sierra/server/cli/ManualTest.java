@@ -47,6 +47,7 @@ class ManualTest {
     private static final Pattern CLASS_NAME = Pattern.compile("`(\\w+)`");
     private static final Pattern COMMAND =
             Pattern.compile("(?m)^(?: {4}.* |\\$ (?:\\w+=\\S+ )?)?(?:\\S*/)?sierradb (.*)$");
+    private static final Pattern WORD = Pattern.compile("(?:\"[^\"]*\"|'[^']*'|\\S)+");
     private static final Pattern REDIRECTION = Pattern.compile(" *[<>|&].*");
 
     /** References such as docs/internals/testing.md#tiers. */
@@ -133,10 +134,13 @@ class ManualTest {
             for (MatchResult command : matches(COMMAND, Files.readString(page))) {
                 count++;
                 String arguments = REDIRECTION.matcher(command.group(1)).replaceAll("");
+                String[] words =
+                        WORD.matcher(arguments)
+                                .results()
+                                .map(MatchResult::group)
+                                .toArray(String[]::new);
                 ServerCommand server = new ServerCommand(host, none, new StopSignal());
-                assertThatCode(() ->
-                                CommandLineFactory.create(host, server)
-                                        .parseArgs(arguments.split(" +")))
+                assertThatCode(() -> CommandLineFactory.create(host, server).parseArgs(words))
                         .as("%s: %s", ROOT.relativize(page), command.group())
                         .doesNotThrowAnyException();
             }
