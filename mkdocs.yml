@@ -52,7 +52,7 @@ exclude_docs: |
   /examples/target/
   /examples/package*.json
 
-# The first four are pointer pages that keep links in released versions working.
+# Search skips these pages. The first four are pointer pages that keep links in released versions working.
 not_in_nav: |
   /cluster.md
   /damage.md

@@ -74,6 +74,8 @@ def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
             url = posixpath.relpath(site_path(target), posixpath.dirname(page.file.src_uri) or ".")
         return f"[{link['text']}]({url}{link['anchor'] or ''})"
 
+    if page.file.inclusion.is_not_in_nav():
+        page.meta["search"] = {"exclude": True}
     return LINK.sub(rewrite, markdown)
 
 
