@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The examples of docs/java/spring*.md are parts of sources that run in tests. */
+/** The examples of the Spring pages are parts of sources that run in tests. */
 class SpringManualTest {
     private static final Pattern EXAMPLE = Pattern.compile("(?ms)^```java\n(.*?)^```$");
 
