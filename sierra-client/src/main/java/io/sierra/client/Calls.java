@@ -173,7 +173,7 @@ final class Calls implements AutoCloseable {
         int known = route.partitions();
         if (known == 0) {
             var unused = ping();
-            throw new UnavailableException("no node has answered yet" + places());
+            throw new UnavailableException("no node has responded yet" + places());
         }
         return known;
     }
@@ -255,7 +255,7 @@ final class Calls implements AutoCloseable {
             return answer.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new OutcomeUnknownException("interrupted before the answer came");
+            throw new OutcomeUnknownException("interrupted while waiting for the reply");
         } catch (ExecutionException e) {
             if (e.getCause() instanceof SierraException failure) {
                 failure.fillInStackTrace(); // the caller's trace, not that of our threads
@@ -351,7 +351,7 @@ final class Calls implements AutoCloseable {
             return new IdConflictException(refusal);
         }
         return call.mayHaveStored()
-                ? new OutcomeUnknownException("no answer, and then: " + refusal)
+                ? new OutcomeUnknownException("the first attempt got no reply, and the retry was rejected: " + refusal)
                 : new RefusedException(refusal);
     }
 
@@ -456,7 +456,7 @@ final class Calls implements AutoCloseable {
             session.overtake();
             long silentNanos = session.silentNanos();
             if (silentNanos > LONGEST_SILENCE_NANOS) {
-                session.close(new IOException("silent for too long"));
+                session.close(new IOException("timed out waiting for data from the server"));
             } else if (session.isToBeAsked()) {
                 helpers.execute(() -> ask(session));
             }
@@ -470,7 +470,7 @@ final class Calls implements AutoCloseable {
                                         && session.isIdle())
                         .toList();
         sessions.removeAll(left);
-        left.forEach(session -> session.close(new IOException("the client went to another node")));
+        left.forEach(session -> session.close(new IOException("the client switched to another node")));
     }
 
     /** Asks a node for a sign of life: a new connection, which only a frozen one refuses. */
@@ -479,7 +479,7 @@ final class Calls implements AutoCloseable {
             connector.open(session.node, SIGN_OF_LIFE_MILLIS).connection().close();
             tell(() -> sendAgain(session));
         } catch (IOException e) {
-            session.close(new IOException("no sign of life: " + e.getMessage(), e));
+            session.close(new IOException("connection health check failed: " + e.getMessage(), e));
             onEnd(session, e);
         }
     }

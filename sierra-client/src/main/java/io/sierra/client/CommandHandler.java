@@ -78,7 +78,7 @@ public final class CommandHandler<C, S, E> {
     /** Sets how often to decide if others write to the stream; 5 by default. */
     public CommandHandler<C, S, E> attempts(int newAttempts) {
         if (newAttempts < 1) {
-            throw new IllegalArgumentException("attempts are 1 or more, not " + newAttempts);
+            throw new IllegalArgumentException("attempts must be at least 1, but got " + newAttempts);
         }
         return new CommandHandler<>(events, calls, decider, newAttempts, snapshots);
     }
@@ -237,11 +237,11 @@ public final class CommandHandler<C, S, E> {
         try {
             before = carriedOut(stream, id, current(stream, known));
         } catch (UnavailableException e) {
-            throw new OutcomeUnknownException("the command is stored, but " + e.getMessage());
+            throw new OutcomeUnknownException("the events of the command were stored, but reading them back failed: " + e.getMessage());
         }
         if (before == null) {
             throw conflict == null
-                    ? new OutcomeUnknownException("the command is stored, but not shown")
+                    ? new OutcomeUnknownException("the events of the command were stored, but cannot be read back yet")
                     : conflict;
         }
         return before;

@@ -92,7 +92,7 @@ record Connector(
         if (last != null && addresses.remove(last)) {
             addresses.add(0, last);
         }
-        IOException failure = new IOException("no address");
+        IOException failure = new IOException("no node address to connect to");
         for (InetAddress address : addresses) {
             try {
                 Opened opened = open(node, address, timeoutMillis);
@@ -109,7 +109,7 @@ record Connector(
         try {
             return List.of(InetAddress.getAllByName(host));
         } catch (UnknownHostException e) {
-            throw new IOException("no such host", e);
+            throw new IOException("unknown host", e);
         }
     }
 
@@ -133,7 +133,7 @@ record Connector(
             return new Opened(connection, socket, partitions, indexOf(hello));
         } catch (SSLPeerUnverifiedException e) {
             socket.close();
-            throw new LoginRefusedException("TLS refused: " + e.getMessage());
+            throw new LoginRefusedException("TLS handshake failed: " + e.getMessage());
         } catch (IOException | RuntimeException e) {
             socket.close();
             throw e;
@@ -153,8 +153,8 @@ record Connector(
         } catch (EOFException | SocketException e) {
             String hint =
                     tls == null
-                            ? "if clients come by TLS there: tls()"
-                            : "tls(SSLContext) has a certificate, if clients need one";
+                            ? "if the server requires TLS, call tls() on the builder"
+                            : "if the server requires a client certificate, supply one with tls(SSLContext)";
             throw new IOException(e.getMessage() + " (" + hint + ")", e);
         }
     }
@@ -169,7 +169,7 @@ record Connector(
         if (hello instanceof RespValue.Failed refusal) {
             if (refusal.code().equals("NOAUTH")) { // the server's words, those of Redis, name HELLO
                 throw new LoginRefusedException(
-                        "NOAUTH the server needs a password: login(user, password)");
+                        "NOAUTH the server requires a password: call login(user, password) on the builder");
             }
             throw FINAL.contains(refusal.code())
                     ? new LoginRefusedException(refusal.message())
@@ -180,6 +180,6 @@ record Connector(
             return Math.toIntExact(number.value());
         }
         throw new LoginRefusedException(
-                "ERR this is no SierraDB server: HELLO tells no partitions");
+                "ERR not a SierraDB server: the HELLO reply has no partition count");
     }
 }

@@ -136,7 +136,7 @@ final class Database {
                     && (e instanceof IllegalStateException || !isTransient(e))) {
                 throw lasting;
             }
-            LOG.log(Level.WARNING, "the database for processors is away: {0}", e.toString());
+            LOG.log(Level.WARNING, "the database for processors is unavailable: {0}", e.toString());
         }
     }
 
@@ -175,7 +175,7 @@ final class Database {
             boolean wasEnded = endsAtLimit && tookNanos >= allowed.toNanos();
             throw wasEnded && !isTransient(reason)
                     ? new SQLTimeoutException(
-                            "the transaction took more than %s: %s".formatted(allowed, reason),
+                            "the transaction timed out after %s: %s".formatted(allowed, reason),
                             reason)
                     : reason;
         }
@@ -199,8 +199,7 @@ final class Database {
             try {
                 if (hasBegun || connection.getAutoCommit()) {
                     throw new IllegalStateException(
-                            "Transactions.run has to run its work once, on a connection that is in"
-                                    + " a transaction");
+                            "Transactions.run must run its callback exactly once, on a connection with an open transaction");
                 }
                 hasBegun = true;
                 result = runLimited(connection, afterEnd);
@@ -228,7 +227,7 @@ final class Database {
                 throw failure;
             }
             if (result == null) {
-                throw new IllegalStateException("Transactions.run has not run its work");
+                throw new IllegalStateException("Transactions.run returned without running its callback");
             }
             return result;
         }
@@ -243,7 +242,7 @@ final class Database {
                             || thrown instanceof SQLException
                     ? thrown
                     : new SQLTransientConnectionException(
-                            "there is no transaction: " + thrown, thrown);
+                            "cannot begin a transaction: " + thrown, thrown);
         }
     }
 
@@ -336,7 +335,7 @@ final class Database {
             }
             if (tryToRead(table) != null) { // else another instance was faster
                 throw new IllegalStateException(
-                        "the user of this program can neither use the table %s (%s) nor create it (%s). Run this as an administrator, with its name: %s"
+                        "the database user can neither read table %s (%s) nor create it (%s). Run these statements as an administrator, filling in the user name: %s"
                                 .formatted(table, missing.getMessage(), e.getMessage(), byHand()),
                         e);
             }

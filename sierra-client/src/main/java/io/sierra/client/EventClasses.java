@@ -63,7 +63,7 @@ final class EventClasses<E> extends EventTypes<E> {
         if (name == null) {
             throw new IllegalArgumentException(
                     type.isInterface()
-                            ? type.getName() + " is not sealed, so its events cannot be found"
+                            ? type.getName() + " must be sealed so that its event classes can be found"
                             : type.getName() + " has no @EventName");
         }
         add(name.value(), type, classes);
@@ -94,7 +94,7 @@ final class EventClasses<E> extends EventTypes<E> {
             for (int version = 1; version < current; version++) {
                 if (!changes.containsKey(new Shape(type, version))) {
                     throw new IllegalArgumentException(
-                            "%s is at version %d, and nothing changes version %d into %d: say how with upcast, or with unchanged"
+                            "%s is at version %d, but has no upcaster from version %d to %d: register one with upcast() or unchanged()"
                                     .formatted(name, current, version, version + 1));
                 }
             }
@@ -114,7 +114,7 @@ final class EventClasses<E> extends EventTypes<E> {
         }
         if (version < 1 || version >= nameAnnotation(type).version()) {
             throw new IllegalArgumentException(
-                    "%s is at version %d, so nothing changes version %d into the next"
+                    "%s is at version %d, so it cannot have an upcaster from version %d"
                             .formatted(name, nameAnnotation(type).version(), version));
         }
         Map<Shape, @Nullable Consumer<Map<String, Object>>> more = new HashMap<>(changes);
@@ -165,7 +165,7 @@ final class EventClasses<E> extends EventTypes<E> {
             return payload;
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
-                    "%s is not stored, because it could not be read again: %s"
+                    "%s was not stored because it cannot be deserialized: %s"
                             .formatted(nameOf(event), e.getMessage()),
                     e);
         }
@@ -185,7 +185,7 @@ final class EventClasses<E> extends EventTypes<E> {
         }
         String lost = LostField.of(fields, left);
         if (lost != null) {
-            throw new IllegalArgumentException("it loses its field " + lost);
+            throw new IllegalArgumentException("deserialization loses the field " + lost);
         }
     }
 
@@ -238,12 +238,12 @@ final class EventClasses<E> extends EventTypes<E> {
         Class<? extends E> type = classes.get(stored.name());
         if (type == null) {
             throw new UnreadableEventException(
-                    "%s is a %s, and %s has no such event; if a class was renamed, @EventName takes the old name as formerly"
+                    "%s has the name %s, which matches no event class of %s; if the event was renamed, add the old name to @EventName(formerly)"
                             .formatted(placeOf(stored), stored.name(), sealed.getSimpleName()));
         }
         if (isNewer(stored)) {
             throw new UnreadableEventException(
-                    "%s is a %s of version %s, and this program knows version %d"
+                    "%s is a %s of version %s, but this application supports only versions up to %d"
                             .formatted(
                                     placeOf(stored),
                                     stored.name(),

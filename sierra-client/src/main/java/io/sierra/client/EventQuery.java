@@ -70,7 +70,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     /** Limits the number of events. */
     public EventQuery<E> limit(long events) {
         if (events < 0) {
-            throw new IllegalArgumentException("a limit is 0 or more, not " + events);
+            throw new IllegalArgumentException("limit must not be negative, but got " + events);
         }
         return with(copy -> copy.limit = events);
     }

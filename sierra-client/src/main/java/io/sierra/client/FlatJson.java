@@ -79,7 +79,7 @@ final class FlatJson {
 
     private void expect(char expected) {
         if (next() != expected) {
-            throw new IllegalArgumentException("no " + expected + " at " + position);
+            throw new IllegalArgumentException("invalid JSON: expected " + expected + " at position " + position);
         }
         position++;
     }

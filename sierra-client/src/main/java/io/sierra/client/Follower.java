@@ -195,7 +195,7 @@ final class Follower extends Subscription {
         } catch (RuntimeException | Error e) {
             thrown = Causes.unchecked(e);
             if (!name.isEmpty()) {
-                LOG.log(Level.ERROR, name + " has ended", e);
+                LOG.log(Level.ERROR, name + " has stopped because of an error", e);
             }
         }
         state = State.ended(thrown);
@@ -410,7 +410,7 @@ final class Follower extends Subscription {
         private void onEnd(long last) throws IOException {
             long position = scope.stream() == null ? position(asked) : nextVersion;
             if (isInDoubt && position <= missed) {
-                throw new IOException("it does not hear of new events");
+                throw new IOException("the subscription has stopped receiving new events");
             }
             isInDoubt = !isInDoubt && last >= position;
             missed = last;

@@ -62,7 +62,7 @@ public final class ParkedEvents {
                             .results()
                             .map(MatchResult::group)
                             .collect(Collectors.joining(": "));
-            return because(classes.isEmpty() ? "the log tells why" : classes);
+            return because(classes.isEmpty() ? "see the application log" : classes);
         }
 
         private static String line(String text) {
@@ -119,7 +119,7 @@ public final class ParkedEvents {
         try {
             return store.transact(transaction);
         } catch (Exception e) {
-            throw new IllegalStateException("the parked events cannot be reached: " + e, e);
+            throw new IllegalStateException("cannot access the parked events: " + e, e);
         }
     }
 }

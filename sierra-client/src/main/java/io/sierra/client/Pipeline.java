@@ -233,7 +233,7 @@ final class Pipeline {
         }
         Sent sent = owed.peek();
         if (sent == null) {
-            throw new ProtocolException("the server answers what nobody has asked");
+            throw new ProtocolException("received a reply without a pending request");
         }
         Call<?> call = sent.call();
         String first = call.readFirst(in);
@@ -347,7 +347,7 @@ final class Pipeline {
             Call<?> call = sent.call();
             if (now - call.startedNanos > calls.patienceNanos() && !call.answer.isDone()) {
                 call.mayBeDone = true;
-                calls.giveUp(call, "no answer");
+                calls.giveUp(call, "timed out waiting for a reply");
             }
         }
     }

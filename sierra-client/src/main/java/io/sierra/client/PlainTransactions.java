@@ -41,12 +41,12 @@ final class PlainTransactions implements Transactions {
         try {
             connection = source.getConnection();
         } catch (SQLException | RuntimeException e) { // pools have reasons of their own
-            throw new SQLTransientConnectionException("there is no connection: " + e, e);
+            throw new SQLTransientConnectionException("cannot get a database connection: " + e, e);
         }
         if (isDoubtful && !connection.isValid(VALIDATION_SECONDS)) {
             connection.abort(Runnable::run);
             connection.close();
-            throw new SQLTransientConnectionException("a connection of the pool is lost");
+            throw new SQLTransientConnectionException("a pooled database connection was lost");
         }
         return connection;
     }

@@ -52,7 +52,7 @@ public record Positions(Map<Integer, Long> next) {
                                             pair -> Long.valueOf(pair[1]))));
         } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
             throw new IllegalArgumentException(
-                    "positions look like \"0=17 5=3\", not \"" + text + "\"");
+                    "invalid positions \"" + text + "\": expected a form like \"0=17 5=3\"");
         }
     }
 

@@ -63,7 +63,7 @@ public final class Processor<E> {
     Processor(SierraClient client, Calls calls, EventTypes<E> types, String name, int version) {
         if (name.isBlank() || name.length() > MAX_NAME || version < 1) {
             throw new IllegalArgumentException(
-                    "a processor has a name of 1 to %d characters and a version of 1 or more, not \"%s\" and %d"
+                    "a processor needs a name of 1 to %d characters and a version of at least 1, but got \"%s\" and %d"
                             .formatted(MAX_NAME, name, version));
         }
         this.client = client;
@@ -105,7 +105,7 @@ public final class Processor<E> {
     public Processor<E> only(Class<? extends E> type) {
         Map<String, Integer> selected = new HashMap<>(types.versionsByName());
         if (selected.keySet().retainAll(types.namesOf(type)) && selected.isEmpty()) {
-            throw new IllegalArgumentException(type.getName() + " is none of these events");
+            throw new IllegalArgumentException(type.getName() + " matches none of the event classes of this processor");
         }
         return with(copy -> copy.versions = selected);
     }
@@ -122,7 +122,7 @@ public final class Processor<E> {
      */
     public Processor<E> parallel(int count) {
         if (count < 1) {
-            throw new IllegalArgumentException("parallel is 1 or more, not " + count);
+            throw new IllegalArgumentException("parallel must be at least 1, but got " + count);
         }
         return with(copy -> copy.parallel = count);
     }
@@ -136,7 +136,7 @@ public final class Processor<E> {
     public Processor<E> share(int index, int of) {
         if (index < 0 || index >= of) {
             throw new IllegalArgumentException(
-                    "instances are numbered from 0 to their number minus 1, not %d of %d"
+                    "the instance index must be from 0 to the instance count minus 1, but got %d of %d"
                             .formatted(index, of));
         }
         return with(copy -> copy.share = Share.of(calls::partitions, index, of));
@@ -157,7 +157,7 @@ public final class Processor<E> {
     public Processor<E> timeLimit(Duration limit) {
         if (limit.compareTo(Duration.ofSeconds(1)) < 0 || limit.compareTo(TimeLimit.MAX) > 0) {
             throw new IllegalArgumentException(
-                    "a time limit is from a second to an hour, not " + limit);
+                    "the time limit must be between 1 second and 1 hour, but got " + limit);
         }
         return with(copy -> copy.timeLimit = limit);
     }
@@ -174,8 +174,7 @@ public final class Processor<E> {
                 && level != Connection.TRANSACTION_REPEATABLE_READ
                 && level != Connection.TRANSACTION_SERIALIZABLE) {
             throw new IllegalArgumentException(
-                    "an isolation level is Connection.TRANSACTION_READ_COMMITTED or a higher one,"
-                            + " not "
+                    "the isolation level must be Connection.TRANSACTION_READ_COMMITTED or higher, but got "
                             + level);
         }
         return with(copy -> copy.isolation = level);
@@ -185,7 +184,7 @@ public final class Processor<E> {
     public Processor<E> retry(int times, Duration firstPause) {
         if (times < 0 || firstPause.isNegative()) {
             throw new IllegalArgumentException(
-                    "retries and their pause are 0 or more, not %d and %s"
+                    "the retry count and the retry pause must not be negative, but got %d and %s"
                             .formatted(times, firstPause));
         }
         return with(copy -> copy.retries = new Retries(times, firstPause));
@@ -238,7 +237,7 @@ public final class Processor<E> {
     public Subscription forEach(Path positions, EventHandler<E> handler) {
         if (leases != null) {
             throw new IllegalArgumentException(
-                    "instances that share the work need positions in a database, not in "
+                    "multiple instances of a processor must store their checkpoints in a database, not in "
                             + positions);
         }
         return forEach(new FileStore(positions, name), handler);

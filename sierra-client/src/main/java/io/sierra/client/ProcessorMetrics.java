@@ -31,7 +31,7 @@ public final class ProcessorMetrics implements MeterBinder {
      */
     public ProcessorMetrics(Subscription processor) {
         if (!(processor instanceof RunningProcessor running)) {
-            throw new IllegalArgumentException("there are metrics of processors only");
+            throw new IllegalArgumentException("metrics are available only for processors");
         }
         this.processor = running;
     }
@@ -44,7 +44,7 @@ public final class ProcessorMetrics implements MeterBinder {
             List.copyOf(registry.find(name).tags(tags).meters()).forEach(registry::remove);
         }
         Gauge.builder("sierra.processor.lag.events", processor, RunningProcessor::lagEvents)
-                .description("Events that are stored and not handled yet")
+                .description("Events that are stored but not yet handled")
                 .tags(tags)
                 .register(registry);
         TimeGauge.builder(
@@ -52,15 +52,15 @@ public final class ProcessorMetrics implements MeterBinder {
                         processor,
                         TimeUnit.MILLISECONDS,
                         RunningProcessor::lagMillis)
-                .description("Age of the oldest event that waits to be handled")
+                .description("Age of the oldest event that is waiting to be handled")
                 .tags(tags)
                 .register(registry);
         FunctionCounter.builder("sierra.processor.retries", processor, RunningProcessor::retries)
-                .description("Repeated attempts to handle an event")
+                .description("Retries of event handlers")
                 .tags(tags)
                 .register(registry);
         Gauge.builder("sierra.processor.parked", processor, RunningProcessor::parked)
-                .description("Parked events, those of all instances")
+                .description("Parked events across all instances")
                 .tags(tags)
                 .register(registry);
         Gauge.builder(
@@ -68,8 +68,7 @@ public final class ProcessorMetrics implements MeterBinder {
                         processor,
                         running -> running.state().status() == Subscription.Status.RUNNING ? 1 : 0)
                 .description(
-                        "1 while it handles events or waits for new ones, 0 if something keeps it"
-                                + " from that")
+                        "1 if the processor is handling or waiting for events, 0 if it is blocked or stopped")
                 .tags(tags)
                 .register(registry);
     }

@@ -21,7 +21,7 @@ record Range(@Nullable String stream, @Nullable PartitionKey key, int partition)
 
     static Range ofPartition(int partition) {
         if (partition < 0) {
-            throw new IllegalArgumentException("a partition is 0 or more, not " + partition);
+            throw new IllegalArgumentException("partition must not be negative, but got " + partition);
         }
         return new Range(/* stream= */ null, /* key= */ null, partition);
     }
@@ -29,9 +29,7 @@ record Range(@Nullable String stream, @Nullable PartitionKey key, int partition)
     static Range ofTag(String tag) {
         if (tag.isEmpty() || tag.contains("{") || tag.contains("}")) {
             throw new IllegalArgumentException(
-                    "a tag is the text between the braces, as shop in {shop}:order-17, not \""
-                            + tag
-                            + "\"");
+                    "invalid tag \"" + tag + "\": pass only the text between the braces, such as shop for {shop}:order-17");
         }
         return new Range(/* stream= */ null, Append.keyOf("{" + tag + "}"), /* partition= */ -1);
     }

@@ -10,7 +10,7 @@ final class RawEvents extends EventTypes<RawEvent> {
     @Override
     public EventTypes<RawEvent> upcast(
             String name, int version, Consumer<Map<String, Object>> change) {
-        throw new UnsupportedOperationException("raw events stay as they are");
+        throw new UnsupportedOperationException("raw events cannot be upcast");
     }
 
     @Override

@@ -52,7 +52,7 @@ final class Registration {
                     && !settledPositions().isEmpty()) {
                 LOG.log(
                         Level.INFO,
-                        "{0} has positions without a selection, and takes them for those of {1}",
+                        "{0} has checkpoints but no recorded event selection; assuming that they apply to {1}",
                         processor,
                         mine);
             }
@@ -77,7 +77,7 @@ final class Registration {
         }
         StoredEvent first = missed.get(0);
         String what =
-                "%s selects events that an earlier release has passed over, first event %d of stream %s, a %s"
+                "%s selects events that an earlier release of the application skipped, starting with event %d of stream %s (%s)"
                         .formatted(processor, first.version(), first.stream(), first.name());
         if (choice == MissedEvents.FAIL || missed.size() > MAX_MISSED) {
             // Older releases go on as before.
@@ -86,10 +86,10 @@ final class Registration {
             }
         } else if (choice == MissedEvents.SKIP) {
             if (replace(present, present.withChecked(mine), List.of())) {
-                LOG.log(Level.WARNING, "{0}; they are skipped", what);
+                LOG.log(Level.WARNING, "{0}; ignoring these events", what);
             }
         } else if (replace(present, present.withChecked(mine), missed)) {
-            LOG.log(Level.WARNING, "{0}; all {1} are handled now", what, missed.size());
+            LOG.log(Level.WARNING, "{0}; handling all {1} of them now", what, missed.size());
         }
     }
 
@@ -102,9 +102,8 @@ final class Registration {
 
     private String advice() {
         return choice == MissedEvents.FAIL
-                ? "Another version of the processor reads all events anew; or say with"
-                        + " missedEvents(HANDLE) or missedEvents(SKIP) what becomes of these"
-                : "There are more than %d, too many to handle late: another version of the processor reads all events anew"
+                ? "Increase the version of the processor to replay all events, or choose missedEvents(HANDLE) or missedEvents(SKIP)"
+                : "More than %d events were missed, too many to handle late: increase the version of the processor to replay all events"
                         .formatted(MAX_MISSED);
     }
 

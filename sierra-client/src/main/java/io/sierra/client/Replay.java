@@ -48,7 +48,7 @@ record Replay<S, E>(
                 return read;
             } else if (System.nanoTime() - since > calls.patienceNanos()) {
                 throw new UnavailableException(
-                        "no node shows version %d of stream %s".formatted(wanted, stream));
+                        "timed out waiting for a node to return version %d of stream %s".formatted(wanted, stream));
             } else {
                 pause(pause);
                 attempt = new Attempt(read, life);
@@ -132,7 +132,7 @@ record Replay<S, E>(
             TimeUnit.MILLISECONDS.sleep(millis);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new UnavailableException("interrupted while a node was behind");
+            throw new UnavailableException("interrupted while waiting for a node to catch up");
         }
     }
 }

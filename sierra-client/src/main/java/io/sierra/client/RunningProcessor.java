@@ -127,7 +127,7 @@ final class RunningProcessor extends Subscription {
                 tick();
             } while (!closing.await(TICK_MILLIS, TimeUnit.MILLISECONDS));
         } catch (RuntimeException | Error e) {
-            LOG.log(Level.ERROR, name() + " has ended", e);
+            LOG.log(Level.ERROR, name() + " has stopped because of an error", e);
             failure = Causes.unchecked(e);
         } catch (InterruptedException e) {
             // an interrupt is meant to end this thread
@@ -168,7 +168,7 @@ final class RunningProcessor extends Subscription {
                 boolean isKnown = e instanceof UnavailableException; // the client tells of it
                 LOG.log(
                         isKnown ? Level.DEBUG : Level.WARNING,
-                        "{0} waits for its positions: {1}",
+                        "{0} cannot load its checkpoints and will retry: {1}",
                         name(),
                         e);
             }
@@ -189,7 +189,7 @@ final class RunningProcessor extends Subscription {
                         PartitionWork work = partitions.get(partition);
                         if (work != null && work.start > end) {
                             throw new IllegalStateException(
-                                    "%s has handled %d events of partition %d, which has %d: is this another store, or an older copy?"
+                                    "%s has handled %d events of partition %d, but the partition has only %d: check whether this is a different store or was restored from a backup"
                                             .formatted(name(), work.start, partition, end));
                         }
                     });
@@ -224,7 +224,7 @@ final class RunningProcessor extends Subscription {
         if (present.exceed(registration.mine) && !knowsLess()) {
             LOG.log(
                     Level.INFO,
-                    "{0} knows less than another release, and leaves the work to it",
+                    "{0} is pausing: another release of the application handles more event types or versions and takes over",
                     name());
         }
         view = view.withSelections(present);
@@ -359,7 +359,7 @@ final class RunningProcessor extends Subscription {
         }
         if (current == null) {
             return State.waiting(
-                    knowsLess() ? "the end of a release that knows more" : "partitions");
+                    knowsLess() ? "another release of the application that handles more event types or versions is running" : "partitions");
         }
         return current.state();
     }

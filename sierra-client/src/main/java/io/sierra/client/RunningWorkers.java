@@ -84,7 +84,7 @@ final class RunningWorkers extends Subscription {
                     .run();
         } catch (RuntimeException | Error e) {
             if (failure.complete(Causes.unchecked(e))) {
-                LOG.log(Level.ERROR, "the workers of " + settings + " have ended", e);
+                LOG.log(Level.ERROR, "the workers of " + settings + " have stopped because of an error", e);
             }
         }
         close();

@@ -87,7 +87,7 @@ public final class SierraClient implements AutoCloseable {
     public CompletableFuture<RespValue> command(String name, Object... arguments) {
         if (OF_A_CONNECTION.contains(name.toUpperCase(Locale.ROOT))) {
             throw new IllegalArgumentException(
-                    name + " is about a connection, and this client shares its connections");
+                    name + " is not allowed: it changes the state of a connection, and this client shares its connections");
         }
         List<Object> words = new ArrayList<>(List.of(name));
         words.addAll(Arrays.asList(arguments));
@@ -176,7 +176,7 @@ public final class SierraClient implements AutoCloseable {
 
     private static long notNegative(String name, long number) {
         if (number < 0) {
-            throw new IllegalArgumentException(name + " is 0 or more, not " + number);
+            throw new IllegalArgumentException(name + " must not be negative, but got " + number);
         }
         return number;
     }
@@ -286,7 +286,7 @@ public final class SierraClient implements AutoCloseable {
         /** Sets some or all nodes as {@code host:port}; any node answers everything. */
         public Builder nodes(String... addresses) {
             if (addresses.length == 0) {
-                throw new IllegalArgumentException("nodes() takes an address like db1:9090");
+                throw new IllegalArgumentException("nodes() requires at least one address, such as db1:9090");
             }
             nodes = Arrays.stream(addresses).map(NodeAddress::parse).toList();
             return this;
@@ -323,7 +323,7 @@ public final class SierraClient implements AutoCloseable {
         /** Sets how long a call tries, including new connections; 15 seconds by default. */
         public Builder patience(Duration newPatience) {
             if (newPatience.isNegative() || newPatience.isZero()) {
-                throw new IllegalArgumentException("patience is more than 0, not " + newPatience);
+                throw new IllegalArgumentException("patience must be positive, but got " + newPatience);
             }
             patience = newPatience;
             return this;
@@ -387,7 +387,7 @@ public final class SierraClient implements AutoCloseable {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            throw new UnavailableException("no node answers: " + nodes);
+            throw new UnavailableException("no node is reachable: " + nodes);
         }
     }
 }

@@ -46,7 +46,7 @@ final class Snapshots<S> {
     Snapshots(Calls calls, EventTypes<?> events, int everyEvents, Class<S> state, int version) {
         if (everyEvents < 1) {
             throw new IllegalArgumentException(
-                    "snapshots are every 1 event or more, not " + everyEvents);
+                    "the snapshot interval must be at least 1 event, but got " + everyEvents);
         }
         this.calls = calls;
         this.codec = events.codec();
@@ -114,7 +114,7 @@ final class Snapshots<S> {
         } catch (RuntimeException e) {
             LOG.log(
                     Level.WARNING,
-                    "a snapshot is left out; has {0} changed without a new version? {1}",
+                    "ignoring an unusable snapshot; if {0} has changed, increase the snapshot version: {1}",
                     state,
                     e.getMessage());
             return null;

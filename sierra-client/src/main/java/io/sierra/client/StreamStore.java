@@ -149,7 +149,7 @@ final class StreamStore implements ProcessorStore {
             RawEvent state = last.get(0).event();
             if (state.name().equals(StoredEvent.ERASED_NAME)) {
                 throw new IllegalStateException(
-                        "the positions in stream %s were erased: another version of the processor begins anew"
+                        "the checkpoints in stream %s were erased: increase the version of the processor to replay all events"
                                 .formatted(stream));
             }
             Selections before = new ProcessorLines(properties).selections();

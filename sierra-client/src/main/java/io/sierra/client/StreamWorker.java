@@ -151,7 +151,7 @@ final class StreamWorker {
             return failure(
                     entry,
                     new IllegalStateException(
-                            "its workers have died, or took longer than claimAfter"));
+                            "too many deliveries: the workers that received the event crashed or took longer than claimAfter"));
         }
         StoredEvent event = server.read(entry);
         if (event
@@ -184,13 +184,13 @@ final class StreamWorker {
     private Outcome failure(PendingEntry entry, Exception cause) {
         String event = settings + ": event " + entry.id();
         if (entry.deliveries() >= settings.maxDeliveries) {
-            LOG.log(Level.ERROR, event + " is set aside", cause);
+            LOG.log(Level.ERROR, event + " was parked after too many failed deliveries", cause);
             return server -> server.setAside(entry);
         }
         long pauseMillis = settings.pauseMillisAfter(entry.deliveries());
         LOG.log(
                 Level.WARNING,
-                event + " has failed, and comes again in " + pauseMillis + " ms: " + cause);
+                event + " failed and will be redelivered in " + pauseMillis + " ms: " + cause);
         return server -> {
             server.retryAfter(entry, pauseMillis);
             due.expect(pauseMillis);

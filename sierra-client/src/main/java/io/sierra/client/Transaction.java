@@ -118,7 +118,7 @@ public final class Transaction<E> {
             firstStream = stream;
         } else if (!ofStream.equals(key)) {
             throw new IllegalArgumentException(
-                    "streams %s and %s have no common tag, as {a} and {a}:b have"
+                    "streams %s and %s must share a tag to be in one transaction, like {a} and {a}:b"
                             .formatted(firstStream, stream));
         }
         return begun;
@@ -178,7 +178,7 @@ public final class Transaction<E> {
 
     private Append complete() {
         if (append == null || append.writes().isEmpty()) {
-            throw new IllegalArgumentException("there is no event to append");
+            throw new IllegalArgumentException("the transaction has no events to append");
         }
         return append;
     }

@@ -37,7 +37,7 @@ final class Trust {
             context.init(null, factory.getTrustManagers(), null);
             return context;
         } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalStateException("this Java knows no TLS", e);
+            throw new IllegalStateException("this Java runtime does not support TLS", e);
         }
     }
 
@@ -53,6 +53,6 @@ final class Trust {
         } catch (IOException e) {
             throw new IllegalArgumentException("cannot read certificates: " + e, e);
         }
-        throw new IllegalArgumentException(file + " has no certificates in PEM");
+        throw new IllegalArgumentException(file + " contains no PEM certificates");
     }
 }

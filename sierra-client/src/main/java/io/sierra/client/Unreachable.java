@@ -42,9 +42,9 @@ final class Unreachable {
         reasons = next;
         boolean isStoreLost = next.size() == nodes;
         if (isStoreLost && !wasStoreLost) {
-            LOG.log(Level.WARNING, "no node answers: {0}", this);
+            LOG.log(Level.WARNING, "no node is reachable: {0}", this);
         } else if (wasStoreLost && !isStoreLost) {
-            LOG.log(Level.INFO, "the store answers again, at {0}", node);
+            LOG.log(Level.INFO, "reconnected to the store at {0}", node);
         }
     }
 

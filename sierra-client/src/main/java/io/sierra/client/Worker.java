@@ -117,7 +117,7 @@ abstract class Worker<E> {
                 && work.selections.select(event)
                 && work.stopBefore(event)
                 && toldNames.add(event.name())) {
-            LOG.log(Level.WARNING, "{0} waits for {1}", lanes.name, describeForeign(event));
+            LOG.log(Level.WARNING, "{0} is waiting for {1}", lanes.name, describeForeign(event));
         }
         return false;
     }
@@ -132,7 +132,7 @@ abstract class Worker<E> {
     }
 
     private static String describeForeign(StoredEvent event) {
-        return "a release that knows event %d of stream %s, a %s"
+        return "a release of the application that can handle event %d of stream %s (%s)"
                 .formatted(event.version(), event.stream(), event.name());
     }
 
@@ -252,7 +252,7 @@ abstract class Worker<E> {
                 failed = null;
                 Failing before = failing.getAndUpdate(all -> all.plus(-1));
                 if (before.tasks() == 1 && !before.told().isEmpty()) {
-                    LOG.log(Level.INFO, "{0} goes on at {1}", lanes.name, work);
+                    LOG.log(Level.INFO, "{0} has resumed at {1}", lanes.name, work);
                 }
             }
         }
@@ -429,7 +429,7 @@ abstract class Worker<E> {
         private static final long serialVersionUID = 1L;
 
         OutdatedException() {
-            super("somebody else has changed the selections or the parked events");
+            super("the event selections or the parked events were changed concurrently");
         }
     }
 
@@ -481,7 +481,7 @@ abstract class Worker<E> {
         try {
             StoredEvent event = lookup.find(entry.id()).orElse(null);
             if (event == null && !lookup.hasExpired(stream, entry.partition(), entry.sequence())) {
-                throw new IllegalStateException("no node shows the event");
+                throw new IllegalStateException("no node returned the event");
             }
             if (event == null || !types.shows(event)) {
                 removeParked(entry);
@@ -496,7 +496,7 @@ abstract class Worker<E> {
             if (isTransient(e)) {
                 throw e;
             }
-            LOG.log(Level.ERROR, lanes.name + " keeps stream " + stream + " parked", e);
+            LOG.log(Level.ERROR, lanes.name + " failed to retry stream " + stream + ", which remains parked", e);
             store.transact(changes -> {
                 if (changes.remove(entry)) {
                     changes.park(entry.because(ParkedEvents.reasonOf(e)));

@@ -14,7 +14,7 @@ final class WorkerSettings {
 
     WorkerSettings(String group) {
         if (group.isEmpty()) {
-            throw new IllegalArgumentException("a group of workers has a name");
+            throw new IllegalArgumentException("the consumer group name must not be empty");
         }
         this.group = group;
     }
@@ -43,6 +43,6 @@ final class WorkerSettings {
 
     @Override
     public String toString() {
-        return "the group " + group + " of stream " + stream;
+        return "consumer group " + group + " of stream " + stream;
     }
 }

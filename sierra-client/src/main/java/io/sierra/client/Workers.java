@@ -67,7 +67,7 @@ public final class Workers<E> {
     /** Sets the number of workers, each with a thread and a connection; 1 by default. */
     public Workers<E> parallel(int count) {
         if (count < 1) {
-            throw new IllegalArgumentException("parallel is 1 or more, not " + count);
+            throw new IllegalArgumentException("parallel must be at least 1, but got " + count);
         }
         return with(copy -> copy.parallel = count);
     }
@@ -78,7 +78,7 @@ public final class Workers<E> {
      */
     public Workers<E> maxDeliveries(int count) {
         if (count < 1) {
-            throw new IllegalArgumentException("maxDeliveries is 1 or more, not " + count);
+            throw new IllegalArgumentException("maxDeliveries must be at least 1, but got " + count);
         }
         return with(copy -> copy.maxDeliveries = count);
     }
@@ -89,7 +89,7 @@ public final class Workers<E> {
      */
     public Workers<E> retryAfter(Duration firstPause) {
         if (firstPause.isNegative()) {
-            throw new IllegalArgumentException("retryAfter is 0 or more, not " + firstPause);
+            throw new IllegalArgumentException("retryAfter must not be negative, but got " + firstPause);
         }
         return with(copy -> copy.firstPauseMillis = firstPause.toMillis());
     }
@@ -101,7 +101,7 @@ public final class Workers<E> {
      */
     public Workers<E> claimAfter(Duration time) {
         if (time.toMillis() < 1) {
-            throw new IllegalArgumentException("claimAfter is a millisecond or more, not " + time);
+            throw new IllegalArgumentException("claimAfter must be at least 1 millisecond, but got " + time);
         }
         return with(copy -> copy.claimMillis = time.toMillis());
     }
@@ -119,7 +119,7 @@ public final class Workers<E> {
     public Subscription intoStreams(ResultHandler<E> handler) {
         if (settings.stream.isEmpty()) {
             throw new IllegalArgumentException(
-                    "the workers of " + settings.group + " need a stream: stream(\"orders\")");
+                    "consumer group " + settings.group + " has no stream: set one, for example with stream(\"orders\")");
         }
         return new RunningWorkers(home, settings, stored -> resultOf(stored, handler)).begin();
     }

@@ -50,7 +50,7 @@ public record ClusterOptions(
         peers = List.copyOf(peers);
         if (multicast && keys != null) {
             throw new IllegalArgumentException(
-                    "multicast lets everybody past the keys: name peers");
+                    "multicast discovery bypasses the cluster keys: list the peers instead");
         }
     }
 

@@ -175,8 +175,7 @@ public final class LocalNode implements Node {
             device.close();
             throw new WrongSettingException(
                     device.describe("")
-                            + " belongs to a node of a cluster: start it with the node.count and"
-                            + " node.index that it had");
+                            + " belongs to a cluster node: start the server with its previous node.count and node.index");
         }
         return EventStore.open(device, options.store(), clock);
     }
@@ -252,7 +251,7 @@ public final class LocalNode implements Node {
     public void resize(int nodeCount) throws IOException {
         if (nodeCount < 2 || nodeCount > Terms.MAX_NODES) {
             throw new IllegalArgumentException(
-                    "N must be 2 to %d and not %d".formatted(Terms.MAX_NODES, nodeCount));
+                    "N must be between 2 and %d, but got %d".formatted(Terms.MAX_NODES, nodeCount));
         }
         writers.resize(nodeCount);
     }
@@ -577,7 +576,7 @@ public final class LocalNode implements Node {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException e) {
-            LOG.error("closing the store failed; the next start recovers it", e);
+            LOG.error("failed to close the store; it will be recovered at the next startup", e);
         }
     }
 }

@@ -122,7 +122,7 @@ public interface Node extends AutoCloseable {
      * @throws IOException if that cannot be known now; the message says why
      */
     default ConsistentSnapshot cut() throws IOException {
-        throw new IOException("this node makes no backups");
+        throw new IOException("this node does not support backups");
     }
 
     /**
@@ -133,7 +133,7 @@ public interface Node extends AutoCloseable {
      * @throws IOException if that is not possible now; the message says why
      */
     default void resize(int nodeCount) throws IOException {
-        throw new IllegalArgumentException("this node has no cluster");
+        throw new IllegalArgumentException("this node is not part of a cluster");
     }
 
     /**

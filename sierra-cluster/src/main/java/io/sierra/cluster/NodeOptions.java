@@ -31,7 +31,7 @@ public record NodeOptions(
         int buckets = store.partitioning().bucketCount();
         if (writerThreads < 1 || buckets % writerThreads != 0) {
             throw new IllegalArgumentException(
-                    "%d writer threads cannot share %d buckets evenly"
+                    "the number of writer threads (%d) must be a divisor of the number of buckets (%d)"
                             .formatted(writerThreads, buckets));
         }
         if (syncInterval.isNegative() || syncInterval.isZero()) {

@@ -19,7 +19,7 @@ public record ScrubOptions(Duration delay, long bytesPerSecond, Duration interva
                 || interval.isZero()
                 || doubt.isNegative()) {
             throw new IllegalArgumentException(
-                    "after %s %d bytes per second every %s, in doubt for %s"
+                    "invalid scrub options: delay %s, %d bytes per second, interval %s, recheck time %s"
                             .formatted(delay, bytesPerSecond, interval, doubt));
         }
     }

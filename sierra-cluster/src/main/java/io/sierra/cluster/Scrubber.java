@@ -141,7 +141,7 @@ final class Scrubber {
             throw e;
         } catch (IOException | RuntimeException e) {
             LOG.warn(
-                    "segment {} of bucket {}, in which damage was met, cannot be read: {}",
+                    "cannot read segment {} of bucket {} to check it for corruption: {}",
                     segmentNumber,
                     suspect.bucketId(),
                     e.toString());
@@ -164,7 +164,7 @@ final class Scrubber {
         } catch (CancellationException e) {
             throw e;
         } catch (IOException | RuntimeException e) {
-            LOG.warn("a scrub has failed and will be tried again in {}", options.interval(), e);
+            LOG.warn("scrub failed and will be retried in {}", options.interval(), e);
             status = status.ended("failed", System.currentTimeMillis(), e.toString());
         }
     }
@@ -215,7 +215,7 @@ final class Scrubber {
 
     private void takeOutOfService(Finding finding) throws IOException {
         if (isNew(finding)) {
-            LOG.error("scrub: damaged: {}; lost: {}", finding.problem(), finding.losses());
+            LOG.error("scrub found corruption: {}; lost: {}", finding.problem(), finding.losses());
         }
         for (Loss loss : finding.losses()) {
             store.reportDamage(loss.partitionId(), finding.problem());
@@ -276,12 +276,12 @@ final class Scrubber {
             try {
                 store.bucket(bucketId).rebuildIndex(firstSegment, lastSegment);
                 LOG.info(
-                        "the index of segments {} to {} of bucket {} was made again",
+                        "rebuilt the index of segments {} to {} of bucket {}",
                         firstSegment,
                         lastSegment,
                         bucketId);
             } catch (IOException e) {
-                LOG.warn("an index could not be made again: {}", e.toString());
+                LOG.warn("failed to rebuild an index: {}", e.toString());
             }
         }
 

@@ -50,7 +50,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
      */
     public static SingleNodeRecovery open(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(Identity.PATH))) {
-            throw new IOException(directory + " is not the data of a node of a cluster");
+            throw new IOException(directory + " is not the data directory of a cluster node");
         }
         Device device = FileDevice.open(directory);
         Identity identity;

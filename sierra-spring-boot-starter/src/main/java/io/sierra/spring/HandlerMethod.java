@@ -73,12 +73,12 @@ final class HandlerMethod {
         eventType = (takesRecorded ? type.getGeneric(0) : type).toClass();
         refuse(
                 eventType == Object.class,
-                "does not tell the type of its events",
-                "Name it, as in Recorded<OrderEvent>");
+                "does not declare its event type",
+                "Declare the type, as in Recorded<OrderEvent>");
         refuse(
                 takesBatch && !isProjection,
-                "takes a batch",
-                "Take one event: reactions are repeated and parked one by one");
+                "takes a batch of events",
+                "Take a single event: reactions are retried and parked individually");
         invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
         ReflectionUtils.makeAccessible(invocable);
     }
@@ -107,13 +107,13 @@ final class HandlerMethod {
                                     annotated.getValue());
                     handler.refuse(
                             !beans.isSingleton(name) || handler.bean instanceof ScopedObject,
-                            "has a scope",
-                            "Make its bean a singleton: handlers run as long as the application");
+                            "belongs to a scoped bean",
+                            "Make the bean a singleton: handlers run for the lifetime of the application");
                     HandlerMethod other = found.put(handler.name(), handler);
                     handler.refuse(
                             other != null,
-                            "has the name \"%s\", and so has %s".formatted(handler.name(), other),
-                            "Give each its own name, or let one method take all events");
+                            "has the same name, \"%s\", as %s".formatted(handler.name(), other),
+                            "Give each handler a unique name, or handle all events in one method");
                 }
             }
         }
@@ -121,29 +121,29 @@ final class HandlerMethod {
     }
 
     private void requireCallable() {
-        String atReturn = ": the position moves when it returns";
+        String atReturn = ": the checkpoint advances when the method returns";
         refuse(
                 KotlinDetector.isSuspendingFunction(method),
                 "is a suspending function",
                 "Remove suspend, and use runBlocking" + atReturn);
         refuse(
                 method.getReturnType() != void.class,
-                "returns something",
-                "Let it return void" + atReturn);
-        refuse(isAnnotated("Async"), "is @Async", "Remove that" + atReturn);
+                "returns a value",
+                "Change the return type to void" + atReturn);
+        refuse(isAnnotated("Async"), "is @Async", "Remove @Async" + atReturn);
         refuse(
                 method.getParameterCount() != 1,
                 "has %d parameters".formatted(method.getParameterCount()),
-                "Give it one, such as Recorded<OrderEvent>");
+                "Declare exactly one parameter, such as Recorded<OrderEvent>");
         refuse(
                 isProjection && isAnnotated("Retryable"),
                 "is @Retryable",
-                "Remove that: the processor repeats it, after a rollback");
+                "Remove @Retryable: the processor rolls back and retries the handler itself");
         refuse(
                 LEAVING.contains(transaction.getPropagationBehavior())
                         || StringUtils.hasText(transaction.getQualifier()),
-                "is @Transactional with a propagation or a manager of its own",
-                "Remove that: it has to run in the transaction that moves its position");
+                "is @Transactional with its own propagation or transaction manager",
+                "Remove that attribute: the handler must run in the transaction that updates its checkpoint");
         int hiding =
                 Modifier.STATIC
                         | (AopUtils.isCglibProxy(bean) ? Modifier.PRIVATE | Modifier.FINAL : 0);
@@ -154,8 +154,8 @@ final class HandlerMethod {
                                         method.getName(),
                                         method.getParameterTypes())
                                 == null,
-                "cannot be called through its bean or the proxy of that",
-                "Remove static, private and final. With a JDK proxy, declare it in the interface");
+                "cannot be called through its bean or the bean's proxy",
+                "Remove static, private and final. With a JDK proxy, declare the method in the interface");
     }
 
     /** Goes by the simple name, since several libraries have such annotations. */

@@ -81,8 +81,7 @@ final class ProcessorFactory {
                         handler,
                         handler.isProjection
                                 ? ""
-                                : ". A single instance can do without:"
-                                        + " sierra.processors.reactions-without-database=true");
+                                : ". A single instance can run without a database: set sierra.processors.reactions-without-database=true");
         Processor<Object> shared = processor.shareBy(database);
         if (!handler.isProjection) {
             return new Started(shared.forEach(database, single), shared.parked(database));
@@ -103,7 +102,7 @@ final class ProcessorFactory {
         return beans.getBeanProvider(type)
                 .getIfUnique(() -> {
                     throw new SierraSetupException(
-                            "%s keeps its positions in a database, and there is no %s, or more than one"
+                            "%s stores its checkpoints in a database and requires exactly one %s bean"
                                     .formatted(handler, type.getSimpleName()),
                             "Add spring-boot-starter-jdbc or -data-jpa and a driver, or mark one"
                                     + " bean as @Primary"

@@ -122,7 +122,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
         Started processor = started.get(name);
         if (processor == null) {
             throw new IllegalArgumentException(
-                    "no processor \"%s\" is started here, only %s"
+                    "processor \"%s\" is not running in this application; the running processors are %s"
                             .formatted(name, started.keySet()));
         }
         return processor;

@@ -90,7 +90,7 @@ public final class SierraAutoConfiguration {
             return (properties.lazy() ? client.lazy() : client).connect();
         } catch (IllegalArgumentException | SierraException e) {
             throw new SierraSetupException(
-                    "There is no connection to SierraDB: " + e.getMessage(),
+                    "Cannot connect to SierraDB: " + e.getMessage(),
                     "Check sierra.nodes, sierra.username, sierra.password, sierra.ssl-bundle and"
                             + " sierra.patience");
         }

@@ -25,7 +25,7 @@ record SierraHealthIndicator(SierraClient client, Processors processors)
         } catch (ExecutionException e) {
             health.down().withDetail("error", String.valueOf(e.getCause()));
         } catch (TimeoutException e) {
-            health.down().withDetail("error", "no node answers");
+            health.down().withDetail("error", "no node is reachable");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             health.unknown();

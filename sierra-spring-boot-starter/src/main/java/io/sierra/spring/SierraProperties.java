@@ -12,11 +12,11 @@ import org.springframework.boot.convert.DurationUnit;
  * Settings of the client.
  *
  * @param nodes Addresses of the nodes, as host:port.
- * @param username User to log in as, if there is a password.
- * @param password Password of the user. Without one there is no login.
- * @param sslBundle Name of the SSL bundle for connections by TLS.
- * @param patience How long a call is repeated while no node answers.
- * @param lazy Whether the application starts while the store is away.
+ * @param username User name to authenticate with. Ignored if no password is set.
+ * @param password Password of the user. If it is not set, the client does not authenticate.
+ * @param sslBundle Name of the SSL bundle to use for TLS connections.
+ * @param patience How long a call is retried while no node is reachable.
+ * @param lazy Whether the application can start while SierraDB is unavailable.
  * @param processors Settings of projections and reactions.
  */
 @ConfigurationProperties("sierra")
@@ -32,13 +32,13 @@ public record SierraProperties(
     /**
      * Settings of projections and reactions.
      *
-     * @param enabled Whether this instance runs them.
-     * @param retries How often an event is tried again before it is parked.
-     * @param retryPause Pause before the first retry. It doubles with each further one.
-     * @param timeLimit Longest statement or pause in a transaction, which is then repeated with
-     *     more time.
-     * @param reactionsWithoutDatabase Whether reactions keep their positions in the event store.
-     *     Instances cannot share their work then.
+     * @param enabled Whether this instance runs projections and reactions.
+     * @param retries Number of times a failed event is retried before it is parked.
+     * @param retryPause Pause before the first retry. The pause doubles with each retry.
+     * @param timeLimit Timeout for a statement or an idle period in a transaction. A transaction
+     *     that times out is retried with a longer timeout.
+     * @param reactionsWithoutDatabase Whether reactions store their checkpoints in SierraDB instead
+     *     of a database. If so, the work cannot be shared among instances.
      */
     public record Processing(
             @DefaultValue("true") boolean enabled,

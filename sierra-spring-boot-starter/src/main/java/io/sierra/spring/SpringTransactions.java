@@ -38,7 +38,7 @@ public final class SpringTransactions implements Transactions {
             if (manager instanceof ResourceTransactionManager
                     && !TransactionSynchronizationManager.hasResource(database)) {
                 throw new IllegalStateException(
-                        "%s does not manage the transactions of %s: mark a DataSource and its own manager as @Primary"
+                        "%s does not manage the transactions of %s: mark a DataSource and its transaction manager as @Primary"
                                 .formatted(manager.getClass().getSimpleName(), database));
             }
             work.run(DataSourceUtils.getConnection(database), SpringTransactions::afterEnd);

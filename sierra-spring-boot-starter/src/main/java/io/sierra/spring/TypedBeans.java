@@ -50,8 +50,7 @@ final class TypedBeans {
             throw new SierraSetupException(
                     "The events of %s cannot be stored: %s"
                             .formatted(type.getName(), e.getMessage()),
-                    "Make them records of a sealed interface, each with an @EventName of its own."
-                            + " Put upcasts in a bean EventTypes");
+                    "Declare the events as records of a sealed interface, each with a unique @EventName. Register upcasters in an EventTypes bean");
         }
     }
 
@@ -90,7 +89,7 @@ final class TypedBeans {
         Object decider = beans.getBeanProvider(rules).getIfUnique();
         if (decider == null) {
             throw new SierraSetupException(
-                    wanted + " needs its rules, and there is no bean for them, or more than one",
+                    wanted + " requires exactly one Decider bean",
                     "Define one bean of the type " + rules);
         }
         TypedEvents<Object> events = including(wanted.getGeneric(2).toClass());

@@ -154,7 +154,7 @@ final class EmbeddedWriters {
     /** The bucket concerned takes no more writes; the program and the other buckets go on. */
     private static void onError(Throwable error) {
         try {
-            LOG.error("an error has come while events were written", error);
+            LOG.error("unexpected error while writing events", error);
         } catch (RuntimeException | Error _) {
             // The log is the program's, and must not end a thread that others wait for.
             LockSupport.parkNanos(NO_ROOM_NANOS);

@@ -674,7 +674,7 @@ public final class EventStore implements AutoCloseable {
                                         List.of(tombstone.event()),
                                         checks));
         if (outcome != null && outcome.result() instanceof AppendResult.Refused(Failure failure)) {
-            throw new IOException("nothing is %s: %s".formatted(effect, failure));
+            throw new IOException("nothing was %s: %s".formatted(effect, failure));
         }
         return outcome == null ? 0 : outcome.tombstone().events();
     }
@@ -880,7 +880,7 @@ public final class EventStore implements AutoCloseable {
         try (device) {
             closeFiles();
             if (!isEmpty) {
-                throw new IOException(directory() + " has events: its layout cannot change");
+                throw new IOException(directory() + " already contains events, so its partition count, bucket count and segment size cannot change");
             }
             delete("buckets"); // first: buckets that are missing are made again
             device.syncDirectory("");

@@ -87,9 +87,9 @@ public final class Features {
         unknown.removeAll(KNOWN);
         if (!unknown.isEmpty()) {
             throw new IOException(
-                    "%s: the store has features that this program does not know, %s: use the program"
+                    "%s: the store uses features that this version does not support (%s): use the version"
                                     .formatted(file, String.join(", ", unknown))
-                            + " that wrote it, or a later one");
+                            + " that wrote the store, or a later one");
         }
     }
 }

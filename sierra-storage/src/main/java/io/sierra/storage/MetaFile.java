@@ -87,8 +87,7 @@ public record MetaFile(
     /** Problem of a store that has buckets and no such file, for people. */
     public static String missing(Device device) {
         return device.describe(PATH)
-                + " is missing, but there are buckets beside it: 'sierradb repair --from TARGET'"
-                + " restores it from a backup";
+                + " is missing, but the directory contains buckets: restore the file from a backup with 'sierradb repair --from TARGET'";
     }
 
     /**
@@ -155,13 +154,13 @@ public record MetaFile(
     private static void requireKnown(Device device, int formatVersion) throws IOException {
         if (formatVersion < FORMAT_VERSION || formatVersion > FORMAT_VERSION_WITH_LIST) {
             throw new IOException(
-                    "%s: the store has format version %d and this program reads %d to %d: use the"
+                    "%s: the store has format version %d, but this release reads only %d to %d: use the"
                                     .formatted(
                                             device.describe(PATH),
                                             formatVersion,
                                             FORMAT_VERSION,
                                             FORMAT_VERSION_WITH_LIST)
-                            + " program that wrote it");
+                            + " release that wrote the store");
         }
     }
 
@@ -264,7 +263,7 @@ public record MetaFile(
     private static Map<String, String> fields(JsonParser json, Device device, Set<String> features)
             throws IOException {
         if (json.nextToken() != JsonToken.START_OBJECT) {
-            throw new IllegalArgumentException("it holds no object");
+            throw new IllegalArgumentException("expected a JSON object");
         }
         Map<String, String> fields = new HashMap<>();
         while (json.nextToken() == JsonToken.FIELD_NAME) {
@@ -281,12 +280,12 @@ public record MetaFile(
                 continue;
             }
             if (value.isStructStart() || value == JsonToken.VALUE_NULL) {
-                throw new IllegalArgumentException(name + " is no number or string");
+                throw new IllegalArgumentException(name + " is not a number or a string");
             }
             fields.put(name, json.getText());
         }
         if (json.nextToken() != null) {
-            throw new IllegalArgumentException("there is more behind the object");
+            throw new IllegalArgumentException("unexpected content after the JSON object");
         }
         return fields;
     }
@@ -302,7 +301,7 @@ public record MetaFile(
                         Long.parseLong(take(fields, SEGMENT_SIZE_FIELD)),
                         features);
         if (meta.formatVersion < FORMAT_VERSION_WITH_LIST != features.isEmpty()) {
-            throw new IllegalArgumentException("its format version and its features do not fit");
+            throw new IllegalArgumentException("the format version does not match the features");
         }
         if (!fields.isEmpty()) {
             throw new IllegalArgumentException("unknown fields " + fields.keySet());
@@ -320,7 +319,7 @@ public record MetaFile(
 
     private static DamagedException damaged(Device device, String problem, Exception cause) {
         return new DamagedException(
-                "%s is damaged: 'sierradb repair --from TARGET' restores it from a backup: %s"
+                "%s is corrupt; restore it from a backup with 'sierradb repair --from TARGET': %s"
                         .formatted(device.describe(PATH), problem),
                 cause);
     }

@@ -63,11 +63,11 @@ public record StoreOptions(
         }
         if (eraseDelayMillis < 0) {
             throw new IllegalArgumentException(
-                    "files are erased after " + eraseDelayMillis + " ms");
+                    "the erase delay must not be negative, but got " + eraseDelayMillis + " ms");
         }
         if (cacheBytes < 0 || indexBytes < 1 || maxMappings < 1 || maxRebuildBytesAtOpen < 0) {
             throw new IllegalArgumentException(
-                    "cache of %d bytes, %d bytes for indexes, %d mappings, %d bytes to rebuild"
+                    "invalid limits: cache %d bytes, indexes %d bytes, %d mappings, rebuild at startup %d bytes"
                             .formatted(cacheBytes, indexBytes, maxMappings, maxRebuildBytesAtOpen));
         }
     }

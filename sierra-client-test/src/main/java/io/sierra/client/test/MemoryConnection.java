@@ -109,7 +109,7 @@ final class MemoryConnection {
             case "EACK" -> {
                 MemoryFeed feed = feeds.get(words.next("subscription"));
                 if (feed == null) {
-                    throw new Refusal("NOTFOUND there is no such subscription");
+                    throw new Refusal("NOTFOUND subscription not found");
                 }
                 feed.acknowledge(words.number("cursor"));
                 out.simple("OK");
@@ -137,7 +137,7 @@ final class MemoryConnection {
                 }
                 transaction.appends.add(append);
             }
-            default -> throw new Refusal("ERR " + command + " is not for transactions here");
+            default -> throw new Refusal("ERR " + command + " is not supported in a transaction by the in-memory store");
         }
     }
 
@@ -150,7 +150,7 @@ final class MemoryConnection {
                 throw transaction.refusal;
             }
             if (events.isEmpty()) {
-                throw new Refusal("ERR EXEC without an append");
+                throw new Refusal("ERR the in-memory store requires at least one append before EXEC");
             }
             PartitionKey key = transaction.appends.get(0).key();
             List<MemoryEvent> stored = store.append(key, transaction.checks, events);

@@ -69,7 +69,7 @@ final class MemoryReads {
             case "XLEN" -> out.number(entriesOf(words.next("stream id")).size());
             case "XRANGE" -> entries(words, /* isBackwards= */ false, out);
             case "XREVRANGE" -> entries(words, /* isBackwards= */ true, out);
-            default -> throw new Refusal("ERR the store in memory does not know " + command);
+            default -> throw new Refusal("ERR the in-memory store does not support " + command);
         }
     }
 

@@ -60,7 +60,7 @@ public final class RespReader {
                 skipLine();
                 yield new RespValue.Null();
             }
-            default -> throw new ProtocolException("not RESP: byte " + type);
+            default -> throw new ProtocolException("invalid RESP reply: unexpected type byte " + type);
         };
     }
 
@@ -115,7 +115,7 @@ public final class RespReader {
             int digit = buffer[i] - '0';
             if (digit < 0 || digit > 9) {
                 throw new ProtocolException(
-                        "not RESP: no number in " + new String(line(), StandardCharsets.UTF_8));
+                        "invalid RESP reply: expected a number, but got " + new String(line(), StandardCharsets.UTF_8));
             }
             value = 10 * value + digit;
         }
@@ -154,7 +154,7 @@ public final class RespReader {
         position += buffered;
         if (buffered < length
                 && in.readNBytes(bytes, buffered, length - buffered) < length - buffered) {
-            throw new EOFException("the connection was closed within a reply");
+            throw new EOFException("the connection was closed in the middle of a reply");
         }
         skipLine();
         return bytes;
@@ -275,7 +275,7 @@ public final class RespReader {
             throw new EOFException(
                     position == end
                             ? "the connection was closed"
-                            : "the connection was closed within a reply");
+                            : "the connection was closed in the middle of a reply");
         }
         end += count;
     }

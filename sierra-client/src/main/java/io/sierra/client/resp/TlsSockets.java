@@ -52,14 +52,14 @@ public final class TlsSockets {
         }
         if (causes.stream().anyMatch(CertPathBuilderException.class::isInstance)) {
             return new SSLPeerUnverifiedException(
-                    "nobody who is trusted vouches for its certificate (" + trustHint + ")");
+                    "the server's certificate is not signed by a trusted authority (" + trustHint + ")");
         }
         return causes.stream()
                 .filter(CertificateException.class::isInstance)
                 .findFirst()
                 .<IOException>map(cause ->
                         new SSLPeerUnverifiedException(
-                                "its certificate is refused: " + cause.getMessage()))
-                .orElseGet(() -> new IOException("no TLS there: " + failure.getMessage(), failure));
+                                "the server's certificate was rejected: " + cause.getMessage()))
+                .orElseGet(() -> new IOException("TLS handshake failed; check that the port uses TLS: " + failure.getMessage(), failure));
     }
 }

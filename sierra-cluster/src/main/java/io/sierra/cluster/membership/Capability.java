@@ -2,19 +2,19 @@ package io.sierra.cluster.membership;
 
 /** Things that users can do only if the nodes that take part know a later {@link Protocol}. */
 public enum Capability {
-    CUTS(Protocol.WITH_CUTS, "backups of one instant"),
+    CUTS(Protocol.WITH_CUTS, "point-in-time backups"),
     RESIZE(Protocol.WITH_RESIZE, "`cluster resize`"),
     LONG_IDS(Protocol.WITH_FEATURES, "stream ids of more than 64 bytes"),
     SEARCH(Protocol.WITH_SEARCH, "CONTAINS"),
     CHECKS(Protocol.WITH_CHECKS, "ECHECK"),
     ERASURES(Protocol.WITH_CHECKS, "EERASE"),
     ERASE_STATUS(Protocol.WITH_CHECKS, "EERASED"),
-    SHOW(Protocol.WITH_SHOW, "the immediate effect of EERASE and ACL SETUSER on all nodes"),
-    PREFIX_COUNTS(Protocol.WITH_PREFIX_COUNTS, "quick answers to ECOUNT PREFIX"),
+    SHOW(Protocol.WITH_SHOW, "immediate cluster-wide effect of EERASE and ACL SETUSER"),
+    PREFIX_COUNTS(Protocol.WITH_PREFIX_COUNTS, "fast ECOUNT PREFIX"),
     LIVES(Protocol.WITH_LIVES, "ESLIFE"),
     ENTRY_TIMES(Protocol.WITH_ENTRY_TIMES, "XADD"),
     SET_ASIDE(Protocol.WITH_SET_ASIDE, "EGROUP MAXDELIVERIES"),
-    STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "groups of workers on a stream"),
+    STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "consumer groups on a stream"),
     TRIM_TIMES(Protocol.WITH_TRIM_TIMES, "exact placement of the ids of trimmed entries"),
     CLOCK_JUMPS(Protocol.WITH_CLOCK_JUMPS, "clock warnings of other nodes in ERETAIN");
 

@@ -49,11 +49,11 @@ public final class FeatureAgreement {
                     "stream id must be at most %d bytes in length"
                             .formatted(StreamId.MAX_SHORT_LENGTH_BYTES),
                     Features.ERASURES,
-                    "nothing can be erased",
+                    "events cannot be erased",
                     Features.EXPIRED,
-                    "nothing can be trimmed or expire",
+                    "events cannot be trimmed or expired",
                     Features.TAKEOVERS,
-                    "the server cannot write behind a client's events in one of its own streams");
+                    "the server cannot write to a system stream that contains client events");
 
     private final Membership membership;
     private final EventStore store;
@@ -180,7 +180,7 @@ public final class FeatureAgreement {
                         if (!e.toString().equals(lastProblem)) {
                             lastProblem = e.toString();
                             LOG.error(
-                                    "cannot write down that the store has {}: {}",
+                                    "failed to record the store feature {}: {}",
                                     feature,
                                     lastProblem);
                         }
@@ -299,7 +299,7 @@ public final class FeatureAgreement {
     private @Nullable String refusalByAbsence(String feature, List<Integer> unconfirmed) {
         for (int node : unconfirmed) {
             if (!membership.isUp(node)) {
-                return "%s until node %d, which is down, has confirmed that it can read that"
+                return "%s until node %d, which is down, has confirmed that it supports this feature"
                         .formatted(limitOf(feature), node);
             }
         }
@@ -307,7 +307,7 @@ public final class FeatureAgreement {
     }
 
     private static String unconfirmedBy(int node, String feature) {
-        return "%s until node %d has confirmed that it can read that"
+        return "%s until node %d has confirmed that it supports this feature"
                 .formatted(limitOf(feature), node);
     }
 

@@ -65,7 +65,7 @@ public record Hello(
         }
 
         private static String difference(String setting, long value, long other) {
-            return value == other ? "" : "%s is %d and not %d".formatted(setting, value, other);
+            return value == other ? "" : "%s is %d instead of %d".formatted(setting, value, other);
         }
     }
 

@@ -46,7 +46,7 @@ public record Identity(
         Identity identity = read(device);
         if (identity.nodeIndex != nodeIndex) {
             throw new WrongSettingException(
-                    "%s: this is the data of node %d and not of node %d: set node.index back"
+                    "%s: this data directory belongs to node %d, not node %d: correct node.index"
                                     .formatted(device.describe(PATH), identity.nodeIndex, nodeIndex)
                             + " or choose another directory");
         }
@@ -63,9 +63,9 @@ public record Identity(
             return JSON.readValue(AtomicFile.read(device, PATH), Identity.class);
         } catch (JsonProcessingException e) {
             throw new IOException(
-                    "%s is damaged: without it this disk cannot take part: delete the directory, and"
+                    "%s is corrupt, so this node cannot join the cluster: delete the data directory"
                                     .formatted(device.describe(PATH))
-                            + " the other nodes fill it again",
+                            + " and restart the node to replicate the data from the other nodes",
                     e);
         }
     }

@@ -261,17 +261,17 @@ public final class Membership {
         }
         Protocol protocol = protocol();
         if (!hello.protocol().fits(protocol)) {
-            return "version %s speaks %s and this node %s: upgrade by a version between them"
+            return "version %s uses %s, but this node uses %s: upgrade to an intermediate version first"
                     .formatted(hello.version(), hello.protocol(), protocol);
         }
         if (!hello.layout().equals(layout)) {
-            return "its %s: an empty node takes that from the cluster if its settings leave it out"
+            return "its %s: remove the setting from an empty node to adopt the value of the cluster"
                     .formatted(hello.layout().differenceFrom(layout));
         }
         UUID cluster = identity.clusterId();
         UUID other = hello.clusterId();
         return cluster != null && other != null && !cluster.equals(other)
-                ? "its data belongs to another cluster, %s and not %s".formatted(other, cluster)
+                ? "its data belongs to cluster %s, but this node belongs to cluster %s".formatted(other, cluster)
                 : null;
     }
 
@@ -306,14 +306,14 @@ public final class Membership {
         Set<String> here = new TreeSet<>(hello.knowledge().agreed());
         here.removeAll(Features.KNOWN);
         if (!here.isEmpty()) {
-            return "its store has features that this version does not know, %s: upgrade this node"
+            return "its store uses features that this version does not support (%s): upgrade this node"
                     .formatted(String.join(", ", here));
         }
         Set<String> there = new TreeSet<>(knowledge.agreed());
         there.removeAll(hello.knowledge().known());
         return there.isEmpty()
                 ? null
-                : "version %s does not know features of this node's store, %s: upgrade it"
+                : "version %s does not support features that this node's store uses (%s): upgrade that node"
                         .formatted(hello.version(), String.join(", ", there));
     }
 
@@ -515,7 +515,7 @@ public final class Membership {
      */
     @Deprecated
     public Failure.@Nullable InvalidArgument refusalOfErasures() {
-        return refusalOfFeature(Features.ERASURES, "nothing can be erased");
+        return refusalOfFeature(Features.ERASURES, "events cannot be erased");
     }
 
     /**

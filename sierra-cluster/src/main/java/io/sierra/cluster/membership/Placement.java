@@ -198,7 +198,7 @@ public final class Placement {
                     return;
                 }
             }
-            throw new IllegalStateException("there is no partition for node " + added);
+            throw new IllegalStateException("no partition can be assigned to node " + added);
         }
 
         private void take(int[] nodes, int node, boolean leading) {

@@ -39,11 +39,11 @@ public record Release(String version, int protocol) {
                         .map(Capability::title)
                         .collect(Collectors.joining(", "));
         if (newer.protocol > Protocol.OWN.newest()) {
-            lacking += (lacking.isEmpty() ? "" : ", ") + "what is new in " + newer;
+            lacking += (lacking.isEmpty() ? "" : ", ") + "the new features of " + newer;
         }
         return lacking.isEmpty()
-                ? "all commands work meanwhile"
-                : "until the end of the upgrade do without " + lacking;
+                ? "all commands remain available during the upgrade"
+                : "unavailable until all nodes are upgraded: " + lacking;
     }
 
     @Override

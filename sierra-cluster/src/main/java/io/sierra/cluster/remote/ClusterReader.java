@@ -447,7 +447,7 @@ final class ClusterReader implements EventReader {
             // Nodes of older versions say in words that they do not know the question.
             if (String.valueOf(e.getMessage()).contains(MessageReader.UNKNOWN_QUESTION)) {
                 throw new IOException(
-                        "a node that is asked is of an older version and has no list of streams",
+                        "cannot list streams: another node runs an older version that does not support it",
                         e);
             }
             throw e;

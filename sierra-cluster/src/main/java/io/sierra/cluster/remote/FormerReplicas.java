@@ -131,7 +131,7 @@ public final class FormerReplicas {
                             return mayFollow;
                         });
         if (!skipped.isEmpty()) {
-            throw new IOException("it has not heard of the first order yet");
+            throw new IOException("this node has not received the first tombstone yet");
         }
     }
 

@@ -141,7 +141,7 @@ final class OtherNodes implements AutoCloseable {
             }
         }
         if (answers.isEmpty()) {
-            throw new IllegalArgumentException("there is no partition to look into");
+            throw new IllegalArgumentException("no partition to read from");
         }
         return answers;
     }
@@ -150,14 +150,14 @@ final class OtherNodes implements AutoCloseable {
             int partitionId, int attempt, long startNanos, Duration patience, String reason)
             throws IOException {
         if (closed) {
-            throw new PartitionUnreachableException(partitionId, "this node is about to stop");
+            throw new PartitionUnreachableException(partitionId, "this node is shutting down");
         }
         int holders = known.holdersOf(partitionId).size();
         boolean isOver = System.nanoTime() - startNanos >= patience.toNanos();
         if (isOver && attempt + 1 >= holders) {
             throw new PartitionUnreachableException(
                     partitionId,
-                    "none of the nodes %s has answered within %d ms: %s"
+                    "none of the nodes %s responded within %d ms: %s"
                             .formatted(known.holdersOf(partitionId), patience.toMillis(), reason));
         }
         if (holders == 0 || (attempt + 1) % holders == 0) {
@@ -165,7 +165,7 @@ final class OtherNodes implements AutoCloseable {
                 Thread.sleep(PAUSE_MILLIS);
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
-                throw new InterruptedIOException("a read of another node was interrupted");
+                throw new InterruptedIOException("interrupted while reading from another node");
             }
         }
     }
@@ -227,13 +227,13 @@ final class OtherNodes implements AutoCloseable {
      */
     Answer ask(int node, Question question) throws IOException {
         if (node == NOBODY) {
-            return new Answer.NotHere("nobody is known to have it");
+            return new Answer.NotHere("no node is known to have a replica");
         }
         require(question.needs(), node);
         Semaphore places = room.computeIfAbsent(node, _ -> new Semaphore(MAX_OPEN));
         try {
             if (!places.tryAcquire(SILENCE_NANOS, TimeUnit.NANOSECONDS)) {
-                return new Answer.NotHere("node " + node + " has too much to answer");
+                return new Answer.NotHere("node " + node + " has too many pending reads");
             }
             try {
                 return askNow(node, question);
@@ -242,7 +242,7 @@ final class OtherNodes implements AutoCloseable {
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("a read of another node was interrupted");
+            throw new InterruptedIOException("interrupted while reading from another node");
         }
     }
 
@@ -254,12 +254,12 @@ final class OtherNodes implements AutoCloseable {
             MessageWriter out = new MessageWriter(EXPECTED_BYTES);
             question.write(out.code(MessageKinds.READ).int64(number));
             if (closed || !sender.send(node, out.toBytes())) {
-                return new Answer.NotHere("node " + node + " is not there");
+                return new Answer.NotHere("node " + node + " is unavailable");
             }
             return asked.answer.get(SILENCE_NANOS, TimeUnit.NANOSECONDS);
         } catch (TimeoutException _) {
             distrustedUntil.put(node, System.nanoTime() + DISTRUST_NANOS);
-            return new Answer.NotHere("node " + node + " is silent");
+            return new Answer.NotHere("node " + node + " is not responding");
         } catch (ExecutionException e) {
             throw new IllegalStateException(e); // never completed with an exception
         } finally {
@@ -281,7 +281,7 @@ final class OtherNodes implements AutoCloseable {
     }
 
     private static void giveUp(Open asked) {
-        if (asked.answer.complete(new Answer.NotHere("node " + asked.node + " has gone"))) {
+        if (asked.answer.complete(new Answer.NotHere("node " + asked.node + " has disconnected"))) {
             LOG.debug("a read goes on without node {}", asked.node);
         }
     }

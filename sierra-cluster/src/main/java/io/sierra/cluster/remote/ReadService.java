@@ -127,7 +127,7 @@ final class ReadService implements AutoCloseable {
         try {
             threads.execute(() -> answer(node, number, in));
         } catch (RejectedExecutionException _) {
-            send(node, notHere(number, "it has too much to answer"));
+            send(node, notHere(number, "the node has too many pending reads"));
         }
     }
 
@@ -137,7 +137,7 @@ final class ReadService implements AutoCloseable {
             question = Question.read(in);
         } catch (RuntimeException e) {
             LOG.warn(
-                    "node {} has asked what this version does not understand: {}",
+                    "cannot decode a read request from node {}: {}",
                     node,
                     e.toString());
             send(node, notHere(number, e.toString()));
@@ -160,10 +160,10 @@ final class ReadService implements AutoCloseable {
             answerFromArchive(node, number, question);
             return;
         } catch (IOException e) {
-            LOG.warn("a read of node {} has failed: {}", node, e.toString());
+            LOG.warn("a read request from node {} failed: {}", node, e.toString());
             out = notHere(number, String.valueOf(e.getMessage()));
         } catch (RuntimeException | Error e) {
-            LOG.warn("a read of node {} has failed", node, e);
+            LOG.warn("a read request from node {} failed", node, e);
             out = notHere(number, e.toString());
         }
         send(node, out);
@@ -173,7 +173,7 @@ final class ReadService implements AutoCloseable {
         try {
             archiveThreads.execute(() -> answer(node, number, question));
         } catch (RejectedExecutionException _) {
-            send(node, notHere(number, "it has too much to read in its archive"));
+            send(node, notHere(number, "the node has too many pending reads from cold storage"));
         }
     }
 
@@ -181,7 +181,7 @@ final class ReadService implements AutoCloseable {
         try {
             waiting.execute(() -> send(node, answerAfterWaiting(question, number)));
         } catch (RejectedExecutionException _) {
-            send(node, notHere(number, "it is about to stop"));
+            send(node, notHere(number, "the node is shutting down"));
         }
     }
 
@@ -203,7 +203,7 @@ final class ReadService implements AutoCloseable {
         } catch (IOException e) {
             return notHere(number, String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
-            LOG.warn("a question has no answer: {}", question, e);
+            LOG.warn("failed to respond to a read request from another node: {}", question, e);
             return notHere(number, e.toString());
         }
     }
@@ -240,10 +240,10 @@ final class ReadService implements AutoCloseable {
         for (Question.Part part : question.parts()) {
             int id = part.partitionId();
             if (failures.apply(id) != null) {
-                return "partition " + id + " is out of service there, or not in service yet";
+                return "partition " + id + " is offline or still loading on that node";
             }
             if (store.watermark(id) < part.end()) {
-                return "partition " + id + " is not complete there";
+                return "partition " + id + " has not caught up on that node";
             }
         }
         return null;

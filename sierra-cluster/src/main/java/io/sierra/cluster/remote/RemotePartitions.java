@@ -263,7 +263,7 @@ public final class RemotePartitions implements AutoCloseable {
             }
         } catch (RuntimeException e) {
             LOG.warn(
-                    "node {} has sent what this version does not understand: {}",
+                    "cannot decode a message from node {}: {}",
                     node,
                     e.toString());
         }

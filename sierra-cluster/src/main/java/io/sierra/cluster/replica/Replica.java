@@ -236,7 +236,7 @@ final class Replica implements ReplicaActions {
         if (now != null && now.equals(conflict) && !now.equals(toldConflict)) {
             toldConflict = now;
             LOG.warn(
-                    "partition {}: {}. Nothing is deleted, and this copy takes no part any more",
+                    "partition {}: {}. This replica has stopped replicating; no data was deleted",
                     partitionId,
                     describe(now));
         }
@@ -245,10 +245,8 @@ final class Replica implements ReplicaActions {
 
     private static String describe(Conflict found) {
         return found.firstSequence() == found.endSequence()
-                ? "the other nodes have another log, with the same events"
-                : ("the other nodes lack events %d to %d, which were acknowledged and are here:"
-                                + " `sierradb dump --partition %d --from %d --for-import` writes"
-                                + " them")
+                ? "the log of this replica has diverged from the other nodes, but has the same events"
+                : ("the other nodes lack the acknowledged events %d to %d, which this replica has: export them with `sierradb dump --partition %d --from %d --for-import`")
                         .formatted(
                                 found.firstSequence(),
                                 found.endSequence() - 1,

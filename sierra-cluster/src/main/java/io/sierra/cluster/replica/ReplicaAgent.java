@@ -308,7 +308,7 @@ public final class ReplicaAgent implements Runnable {
     @Nullable String stallOf(Bucket bucket, long patienceNanos) {
         long silentNanos = nanoTime.getAsLong() - lastRoundNanos;
         if (silentNanos > patienceNanos) {
-            return "the disk has not answered for %d s"
+            return "the disk has not responded for %d s"
                     .formatted(TimeUnit.NANOSECONDS.toSeconds(silentNanos));
         }
         if (!(bucket.state() instanceof Bucket.Open(BucketStore store))) {

@@ -114,7 +114,7 @@ public final class Replicas {
             }
         } catch (RuntimeException e) {
             LOG.warn(
-                    "node {} has sent what this version does not understand: {}",
+                    "cannot decode a message from node {}: {}",
                     node,
                     e.toString());
         }

@@ -182,7 +182,7 @@ final class StoredLog implements ReplicaLog {
     /** A node that cannot read its own log can neither lead nor help others. */
     private List<EncodedEntry> fail(long index, String reason) {
         readFailure = "entry %d cannot be read: %s".formatted(index, reason);
-        LOG.error("partition {} takes no part any more: {}", partitionId, readFailure);
+        LOG.error("partition {} has stopped replicating on this node: {}", partitionId, readFailure);
         return List.of();
     }
 
@@ -200,7 +200,7 @@ final class StoredLog implements ReplicaLog {
             return fail(index, e.toString());
         }
         if (read.isEmpty()) {
-            return fail(index, "it stands for entries that are lost");
+            return fail(index, "the entry is a placeholder for lost entries");
         }
         terms.note(index, read.getFirst().term());
         terms.note(read.getLast().lastLogIndex(), read.getLast().term());
@@ -217,7 +217,7 @@ final class StoredLog implements ReplicaLog {
                     break;
                 }
             } catch (ReplicatedLogs.MisfitException e) {
-                LOG.error("partition {}: an entry of the leader does not fit", partitionId, e);
+                LOG.error("partition {}: an entry from the leader does not match the local log", partitionId, e);
                 return MISFIT;
             }
             noteAdded(replicated.encoded());

@@ -199,7 +199,7 @@ public final class AppendRouter implements AutoCloseable {
             content = RouterMessage.read(message);
         } catch (IllegalArgumentException e) {
             LOG.warn(
-                    "node {} has sent what this version does not understand: {}",
+                    "cannot decode a message from node {}: {}",
                     fromNode,
                     e.toString());
             return;

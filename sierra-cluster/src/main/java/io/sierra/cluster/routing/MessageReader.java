@@ -48,7 +48,7 @@ public final class MessageReader {
                 return value;
             }
         }
-        throw new IllegalArgumentException("a number has more than 64 bits");
+        throw new IllegalArgumentException("malformed message: a number has more than 64 bits");
     }
 
     /** A number that was written from an int. */
@@ -61,7 +61,7 @@ public final class MessageReader {
         long count = number();
         if (count < 0 || count > buffer.remaining()) {
             throw new IllegalArgumentException(
-                    "%d were announced, but only %d bytes follow"
+                    "malformed message: the declared length is %d, but only %d bytes follow"
                             .formatted(count, buffer.remaining()));
         }
         return (int) count;

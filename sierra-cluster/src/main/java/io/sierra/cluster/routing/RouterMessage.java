@@ -80,7 +80,7 @@ sealed interface RouterMessage {
                 default -> throw MessageReader.unknown("message", code);
             };
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("the message ends too early", e);
+            throw new IllegalArgumentException("the message is truncated", e);
         }
     }
 

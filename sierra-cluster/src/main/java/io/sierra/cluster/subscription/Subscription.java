@@ -341,7 +341,7 @@ public final class Subscription implements Feed {
          * and the subscriber has to hear that no events will come.
          */
         private void failBecauseOf(Throwable problem) {
-            LOG.warn("subscription {} has ended", id, problem);
+            LOG.warn("subscription {} was terminated by an error", id, problem);
             fail(new Failure.ReadFailed(String.valueOf(problem.getMessage())));
         }
 

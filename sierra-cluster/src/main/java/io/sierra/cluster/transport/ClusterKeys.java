@@ -81,7 +81,7 @@ public final class ClusterKeys {
         String output = process.inputReader().readAllAsString();
         try {
             if (process.waitFor() != 0) {
-                throw new IOException(keytool + " has failed: " + output.strip());
+                throw new IOException(keytool + " failed: " + output.strip());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -104,7 +104,7 @@ public final class ClusterKeys {
             context.init(own.getKeyManagers(), trusted.getTrustManagers(), null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new WrongSettingException(file + " is no key of a cluster", e);
+            throw new WrongSettingException(file + " is not a valid cluster key", e);
         }
     }
 }

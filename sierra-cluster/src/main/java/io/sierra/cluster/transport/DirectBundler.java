@@ -153,7 +153,7 @@ final class DirectBundler extends BaseBundler {
             if (!toldOfKey) {
                 toldOfKey = true;
                 LOG.warn(
-                        "cannot talk to {}; does it have the key? {}",
+                        "cannot send to {}; check that it has the same cluster key: {}",
                         destination,
                         problem.toString());
             }

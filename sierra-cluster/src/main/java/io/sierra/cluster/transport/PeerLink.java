@@ -245,7 +245,7 @@ final class PeerLink {
         try {
             if (!reader.read(array, offset, length) && isFirstComplaint()) {
                 LOG.warn(
-                        "dropped a damaged message of node {}; further ones are not told",
+                        "dropped a corrupt message from node {}; further ones will not be logged",
                         id.node());
             }
         } finally {

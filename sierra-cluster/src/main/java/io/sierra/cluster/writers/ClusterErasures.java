@@ -129,7 +129,7 @@ final class ClusterErasures {
             return failure;
         }
         String reason = stall.apply(partitionId);
-        return "partition %d is not complete there%s"
+        return "partition %d has not caught up on that node%s"
                 .formatted(partitionId, reason == null ? "" : ": " + reason);
     }
 }

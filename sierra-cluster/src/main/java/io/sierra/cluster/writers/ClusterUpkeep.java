@@ -275,7 +275,7 @@ final class ClusterUpkeep {
             try {
                 greet(node, incarnation, Hello.decode(hello));
             } catch (IOException e) {
-                LOG.warn("node {} does not say who it is: {}", node, e.toString());
+                LOG.warn("cannot decode the handshake of node {}: {}", node, e.toString());
             }
         });
     }
@@ -284,7 +284,7 @@ final class ClusterUpkeep {
         execute(() -> {
             membership.onGone(node, incarnation);
             if (!membership.isUp(node)) {
-                LOG.info("node {} has gone", node);
+                LOG.info("node {} left the cluster", node);
                 parts.lags.set(node, PeerLags.UNKNOWN);
                 parts.heartbeats.onGone(node);
                 replicas.onNodeGone(node);
@@ -380,7 +380,7 @@ final class ClusterUpkeep {
                 announce();
             }
         } catch (RuntimeException e) {
-            LOG.error("a look at the cluster failed", e); // the executor would end the ticks
+            LOG.error("the periodic cluster check failed", e); // the executor would end the ticks
         }
     }
 
@@ -448,12 +448,12 @@ final class ClusterUpkeep {
             if (!refusal.equals(refusals.put(node, refusal))) {
                 // An empty node may be about to take the cluster's layout.
                 LOG.atLevel(hello.isEmpty() ? Level.WARN : Level.ERROR)
-                        .log("node {} at {} cannot take part: {}", node, hello.address(), refusal);
+                        .log("node {} at {} cannot take part in the cluster: {}", node, hello.address(), refusal);
             }
         } else {
             refusals.remove(node);
             if (isNew) {
-                LOG.info("node {} is there, at {}", node, hello.address());
+                LOG.info("node {} joined the cluster at {}", node, hello.address());
             }
             if (isOtherRelease) {
                 tellOfRelease(node, hello.release());
@@ -465,8 +465,7 @@ final class ClusterUpkeep {
         boolean knowsSameResize = hello.resize().equals(membership.resize());
         if (isNew && refusal == null && knowsSameResize && !hello.wanted().equals(wanted)) {
             LOG.info(
-                    "node {} has {}, and this one {}: partitions stay where they are until all"
-                            + " nodes have the same",
+                    "node {} has {}, but this node has {}: partitions will not be rebalanced until all nodes have the same settings",
                     node,
                     hello.wanted(),
                     wanted);
@@ -478,7 +477,7 @@ final class ClusterUpkeep {
         Release own = announced.release();
         if (!other.equals(own)) {
             LOG.info(
-                    "node {} has version {} and this one {}: {}",
+                    "node {} runs version {}, and this node runs {}; {}",
                     node,
                     other,
                     own,
@@ -556,11 +555,11 @@ final class ClusterUpkeep {
                             .formatted(options.replicationFactor()));
         }
         if (membership.identity().clusterId() == null) {
-            throw new IOException("the cluster has not begun");
+            throw new IOException("the cluster has not formed yet");
         }
         if (membership.commonProtocol() < Protocol.WITH_RESIZE) {
             throw new IOException(
-                    "not all nodes have a version that can do this: upgrade them first");
+                    "some nodes run a version that does not support resizing: upgrade them first");
         }
         Resize resize = new Resize(membership.latestResize().number() + 1, nodeCount);
         resize.write(device);
@@ -579,7 +578,7 @@ final class ClusterUpkeep {
             resize.write(device);
         } catch (IOException e) {
             LOG.error(
-                    "cannot write down how many nodes there are to be", e); // the others will tell
+                    "failed to save the target node count", e); // the others will tell
         }
         goBy(resize);
     }
@@ -593,11 +592,11 @@ final class ClusterUpkeep {
 
     private void tellOf(Resize resize) {
         LOG.info(
-                "there are to be {} nodes, as the last `sierradb cluster resize` has said{}",
+                "the target size of the cluster is {} nodes, set by the last `sierradb cluster resize`{}",
                 resize.nodeCount(),
                 resize.nodeCount() == options.nodeCount()
                         ? ""
-                        : ": node.count = " + options.nodeCount() + " does not count");
+                        : "; node.count = " + options.nodeCount() + " is ignored");
     }
 
     /** Spreads which disks are full, so that nodes with room lead. */
@@ -621,12 +620,12 @@ final class ClusterUpkeep {
         try {
             size.write(device);
         } catch (IOException e) {
-            LOG.error("cannot write down how many nodes there are", e); // the others will tell
+            LOG.error("failed to save the cluster size", e); // the others will tell
         }
         membership.onSize(size);
         hasNews = true;
         LOG.info(
-                "each partition has its place on {} of the nodes 0 to {} from now on",
+                "each partition is now assigned to {} of the nodes 0 to {}",
                 size.replicationFactor(),
                 size.nodeCount() - 1);
         announce();
@@ -645,7 +644,7 @@ final class ClusterUpkeep {
             }
             identity.write(device);
         } catch (IOException e) {
-            LOG.error("cannot write down which cluster this node belongs to", e);
+            LOG.error("failed to save the cluster ID of this node", e);
             return;
         }
         membership.onIdentity(identity);
@@ -684,8 +683,7 @@ final class ClusterUpkeep {
                         identity.nodeIndex(), next, identity.clusterId(), identity.isFounding()));
         if (membership.identity().incarnation() == next) {
             LOG.warn(
-                    "the disk of this node is an old copy, or has lost what was synced: other nodes"
-                            + " know of more. It counts as a new one, and gets what it lacks");
+                    "the data directory of this node is an old copy or has lost synced writes. The node rejoins as a new member and replicates the missing data from the other nodes");
             Member self = new Member(identity.nodeIndex(), next);
             remote.beginIncarnation(self);
             replicas.beginIncarnation(self);

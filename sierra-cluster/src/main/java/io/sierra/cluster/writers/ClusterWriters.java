@@ -397,7 +397,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
         KnownNodes nodes = upkeep.nodes();
         UUID cluster = nodes.clusterId();
         if (cluster == null) {
-            throw new IOException("the cluster has not begun");
+            throw new IOException("the cluster has not formed yet");
         }
         SnapshotCoordinator.Ends found =
                 nodes.protocol() < Protocol.WITH_CUTS ? snapshots.findOneByOne() : snapshots.find();
@@ -461,7 +461,7 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                     String stall = replicas.stallOf(id, options.patience());
                     return stall == null
                             ? ""
-                            : "bucket %d gets no new events: %s".formatted(id, stall);
+                            : "bucket %d cannot store new events: %s".formatted(id, stall);
                 })
                 .filter(reason -> !reason.isEmpty())
                 .findFirst()

@@ -111,7 +111,7 @@ final class LoneWriters implements Writers {
     @Override
     public void resize(int nodeCount) {
         throw new IllegalArgumentException(
-                "this node is alone: start it with --node-index 0 --node-count %d"
+                "this is a single-node server: to form a cluster, restart it with --node-index 0 --node-count %d"
                         .formatted(nodeCount));
     }
 

@@ -48,10 +48,10 @@ final class OwnErasures {
         return switch (store.failureOf(partitionId)) {
             case null -> null;
             case Failure.PartitionFailed(_, String reason) ->
-                    "partition %d is out of service: %s. `sierradb verify` names the events that are"
+                    "partition %d is offline: %s. Run `sierradb verify` to list the lost events,"
                                     .formatted(partitionId, reason)
-                            + " lost, and docs/operate/corruption.md tells how to get them back";
-            default -> "partition %d is not in service yet".formatted(partitionId);
+                            + " and see docs/operate/corruption.md to recover them";
+            default -> "partition %d is not available yet".formatted(partitionId);
         };
     }
 

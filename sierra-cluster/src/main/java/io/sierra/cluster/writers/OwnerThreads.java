@@ -33,7 +33,7 @@ final class OwnerThreads {
     static void onBug(Throwable bug) {
         try {
             LOG.error(
-                    "{} met an error that must not happen; the process ends",
+                    "{} hit a fatal internal error; the process is exiting",
                     Thread.currentThread().getName(),
                     bug);
         } finally {

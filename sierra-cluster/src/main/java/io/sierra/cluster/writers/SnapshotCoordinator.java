@@ -176,7 +176,7 @@ final class SnapshotCoordinator {
     Ends find() throws IOException {
         try {
             if (!oneAtATime.tryLock(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("another backup is about to begin");
+                throw new IOException("another backup is starting");
             }
         } catch (InterruptedException e) {
             throw interrupted(e);

@@ -16,7 +16,7 @@ public final class OrderedTime {
 
     /** Refusal of an event whose time is given by {@link #at}. */
     public static final Failure TOO_EARLY =
-            new Failure.InvalidArgument("timestamp is before that of the stream's last event");
+            new Failure.InvalidArgument("timestamp is earlier than the timestamp of the last event in the stream");
 
     private OrderedTime() {}
 
@@ -28,7 +28,7 @@ public final class OrderedTime {
     public static long at(long millis) {
         if (millis < 0 || millis > LAST_MILLIS) {
             throw new IllegalArgumentException(
-                    "millis must be 0 to " + LAST_MILLIS + ", but is " + millis);
+                    "millis must be between 0 and " + LAST_MILLIS + ", but got " + millis);
         }
         return ZERO + millis;
     }

@@ -40,7 +40,7 @@ public enum KeyRule {
         PartitionKey ofTag = this == TAG ? keyOfTag(streamId) : null;
         return ofTag == null || ofTag.equals(named) || OwnStreams.isOwnKey(streamId, named)
                 ? null
-                : "partition key of stream %s must be %s, which is that of the tag in its name, but got %s; it need not be named"
+                : "partition key of stream %s must be %s, the key of its tag, but got %s; omit the partition key"
                         .formatted(streamId, ofTag, named);
     }
 

@@ -17,7 +17,7 @@ public final class OwnEvents {
     public static final String BY_IMPORT = "{\"by\":\"import\"}";
 
     /** Reason why a client may not append to {@link OwnStreams#RETENTION}. */
-    public static final String USE_ERETAIN = "stream $retention is the server's own: use ERETAIN";
+    public static final String USE_ERETAIN = "stream $retention is a system stream: use ERETAIN";
 
     /** Beginning of each state that a server has written. */
     private static final byte[] STATE = "{\"names\":".getBytes(UTF_8);
@@ -37,14 +37,14 @@ public final class OwnEvents {
             byte[] metadata,
             boolean isCopy) {
         if (OwnStreams.isKeyOfOrders(key)) {
-            return "partition key %s is that of orders to erase events: use EERASE".formatted(key);
+            return "partition key %s is reserved for tombstones: use EERASE".formatted(key);
         }
         if (PendingStreams.contains(stream)) {
             String name = new String(eventName, UTF_8);
             return !isCopy
                             && (name.equals(PendingStreams.REQUESTS)
                                     || name.equals(PendingStreams.SNAPSHOT))
-                    ? "stream %s is the server's own, and only the server writes %s there: use XGROUP"
+                    ? "stream %s is a system stream, and only the server can append %s to it: use XGROUP"
                             .formatted(stream, name)
                     : null;
         }
@@ -52,13 +52,13 @@ public final class OwnEvents {
             return null;
         }
         if (stream.equals(OwnStreams.ERASED)) {
-            return "stream %s is the server's own: use EERASE".formatted(stream);
+            return "stream %s is a system stream: use EERASE".formatted(stream);
         }
         if (stream.equals(OwnStreams.RETENTION)) {
             return OwnStreams.isOfRules(stream, key) ? USE_ERETAIN : null;
         }
         if (OwnStreams.isStrayKey(stream, key)) {
-            return "stream %s is the server's own: its partition key must be %s, but got %s"
+            return "stream %s is a system stream: its partition key must be %s, but got %s"
                     .formatted(stream, stream.defaultPartitionKey(), key);
         }
         String name = new String(eventName, UTF_8);
@@ -66,7 +66,7 @@ public final class OwnEvents {
         return OwnStreams.isOfGroup(stream)
                         && isState
                         && !isImported(name, payload, metadata, isCopy)
-                ? "stream %s is the server's own, and only the server writes %s there: use EGROUP"
+                ? "stream %s is a system stream, and only the server can append %s to it: use EGROUP"
                         .formatted(stream, name)
                 : null;
     }

@@ -55,7 +55,7 @@ public sealed interface Failure {
         /** For a log. */
         @Override
         public String toString() {
-            return "it gets no room on the disk: " + reason;
+            return "cannot allocate disk space: " + reason;
         }
     }
 
@@ -67,7 +67,7 @@ public sealed interface Failure {
         /** For a log. */
         @Override
         public String toString() {
-            return "it cannot write its indexes: " + reason;
+            return "cannot write indexes: " + reason;
         }
     }
 

@@ -11,7 +11,7 @@ public record CurrentVersion(long streamVersion) {
 
     public CurrentVersion {
         if (streamVersion < -1) {
-            throw new IllegalArgumentException("no stream version: " + streamVersion);
+            throw new IllegalArgumentException("invalid stream version: " + streamVersion);
         }
     }
 

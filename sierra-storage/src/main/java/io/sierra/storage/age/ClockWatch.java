@@ -83,10 +83,7 @@ public final class ClockWatch {
         if (jump != shownJumpMillis) {
             shownJumpMillis = jump;
             LOG.warn(
-                    "the clock has jumped by {} hours, or the node was off for so long, and says {}"
-                        + " now: no event expires here by DAYS until `ERETAIN CLOCK <the date of"
-                        + " today>` confirms the time; add CORRECTED if the clock was behind"
-                        + " before",
+                    "the clock jumped by {} hours to {}, or the node was down for that long. Retention by DAYS is paused on this node until you confirm the time with `ERETAIN CLOCK <today's date>`; add CORRECTED if the clock was slow before the jump",
                     TimeUnit.MILLISECONDS.toHours(jump),
                     Instant.ofEpochMilli(now));
         }
@@ -100,7 +97,7 @@ public final class ClockWatch {
             try {
                 known = ClockNotes.read(device, bucketCount);
             } catch (IllegalArgumentException e) {
-                LOG.warn("{} is damaged: {}", device.describe(ClockNotes.PATH), e.getMessage());
+                LOG.warn("{} is corrupt: {}", device.describe(ClockNotes.PATH), e.getMessage());
                 // As a look in 1970: the clock and all segments are in doubt.
                 known = new ClockNotes(0, 0, ClockNotes.none(bucketCount).segments(), List.of());
             }
@@ -142,7 +139,7 @@ public final class ClockWatch {
         long now = last.lookMillis();
         if (Math.abs(now - operatorMillis) > MAX_STEP.toMillis()) {
             throw new IllegalArgumentException(
-                    "the clock of this node says %s, more than a day from %s: set the clock first"
+                    "the clock of this node shows %s, which is more than a day from %s: correct the clock first"
                             .formatted(
                                     Instant.ofEpochMilli(now),
                                     Instant.ofEpochMilli(operatorMillis)));
@@ -158,7 +155,7 @@ public final class ClockWatch {
         next.write(device);
         notes = next;
         shownJumpMillis = 0;
-        LOG.info("the time is confirmed: {}", Instant.ofEpochMilli(now));
+        LOG.info("the clock was confirmed: {}", Instant.ofEpochMilli(now));
     }
 
     /**

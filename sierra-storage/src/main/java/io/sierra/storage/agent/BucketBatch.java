@@ -23,7 +23,7 @@ final class BucketBatch {
         this.unfinished =
                 new AppendResult.Refused(
                         new Failure.WriteFailed(
-                                bucket.bucketId(), "an error has ended it half-way"));
+                                bucket.bucketId(), "the write was interrupted by an internal error"));
     }
 
     Bucket bucket() {

@@ -153,7 +153,7 @@ public final class Archiver implements AutoCloseable {
                                 .anyMatch(bucket -> bucket.archive().stalls().isStalled());
         return isStalled
                 ? status.with(
-                        "the archive has not responded for at least %d seconds: check its mount"
+                        "cold storage has not responded for at least %d seconds: check its mount"
                                 .formatted(StallDetector.TIMEOUT.toSeconds()))
                 : status;
     }
@@ -191,7 +191,7 @@ public final class Archiver implements AutoCloseable {
             problem =
                     damages.isEmpty()
                             ? ""
-                            : "a damaged segment stays: " + damages.values().iterator().next();
+                            : "a corrupt segment cannot be moved to cold storage: " + damages.values().iterator().next();
         } catch (IOException | RuntimeException e) {
             problem =
                     e.getClass() == IOException.class || e instanceof UnreachableException
@@ -205,7 +205,7 @@ public final class Archiver implements AutoCloseable {
         if (before.isEmpty() && !problem.isEmpty()) {
             LOG.warn("archive: {}", problem);
         } else if (!before.isEmpty() && problem.isEmpty()) {
-            LOG.info("the archive works again");
+            LOG.info("cold storage is available again");
         }
     }
 
@@ -287,7 +287,7 @@ public final class Archiver implements AutoCloseable {
         Device archive = device.outside(Objects.requireNonNull(options.directory()));
         if (!archive.exists(MARKER)) {
             throw new UnreachableException(
-                    "there is no file %s: mount the archive, or create that file if this directory is to become one"
+                    "%s does not exist: mount the cold storage directory, or create this file to initialize a new one"
                             .formatted(archive.describe(MARKER)));
         }
         return archive;
@@ -437,7 +437,7 @@ public final class Archiver implements AutoCloseable {
         Thread running = thread;
         try {
             if (running != null && !running.join(FAREWELL)) {
-                LOG.warn("the archive does not answer; the next start goes on with it");
+                LOG.warn("cold storage is not responding; moving segments will resume at the next startup");
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

@@ -77,7 +77,7 @@ final class ArchiveReads implements ArchivedFrames {
         private static final long serialVersionUID = 1;
 
         NotYetException() {
-            super("a frame is being read from the archive");
+            super("a frame is being read from cold storage");
         }
     }
 
@@ -130,7 +130,7 @@ final class ArchiveReads implements ArchivedFrames {
         return System.nanoTime() - lastProgressNanos < TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)
                 ? new NotYetException()
                 : new UnreachableException(
-                        "the archive has not answered for %d seconds; nothing was written"
+                        "cold storage has not responded for %d seconds; nothing was written"
                                 .formatted(TIMEOUT_SECONDS));
     }
 

@@ -153,9 +153,9 @@ public final class Bucket implements AutoCloseable {
             RuntimeException error,
             IndexOptions options) {
         this(bucketId, logs, notes, /* recovered= */ null, /* plannedBytes= */ 0, options);
-        state = new Failed("it cannot be recovered: " + error);
-        findings = List.of("bucket %d is out of service: %s".formatted(bucketId, error));
-        LOG.error("bucket {} cannot be recovered and is out of service", bucketId, error);
+        state = new Failed("recovery failed: " + error);
+        findings = List.of("bucket %d is offline: %s".formatted(bucketId, error));
+        LOG.error("bucket {} cannot be recovered and is offline", bucketId, error);
     }
 
     private Bucket(
@@ -276,11 +276,11 @@ public final class Bucket implements AutoCloseable {
         try {
             load(recovered);
         } catch (UnreachableException e) {
-            state = new Failed("it waits for a file: " + e.getMessage());
+            state = new Failed("a file is unavailable: " + e.getMessage());
             loading.request(); // until the file is back
         } catch (RuntimeException e) {
-            LOG.error("bucket {} cannot be opened and is out of service", bucketId, e);
-            state = new Failed("it cannot be opened: " + e);
+            LOG.error("bucket {} cannot be opened and is offline", bucketId, e);
+            state = new Failed("the bucket cannot be opened: " + e);
         }
     }
 
@@ -293,8 +293,7 @@ public final class Bucket implements AutoCloseable {
 
     private void loadInBackground() {
         LOG.info(
-                "bucket {} is loading: the indexes of {} segments are rebuilt, {} MiB;"
-                        + " its partitions are not served until that is done",
+                "bucket {} is loading: rebuilding the indexes of {} segments ({} MiB); its partitions are unavailable until the rebuild completes",
                 bucketId(),
                 recovered == null ? 0 : recovered.missingIndexes(),
                 progress.plannedBytes() / MEBIBYTE);
@@ -313,7 +312,7 @@ public final class Bucket implements AutoCloseable {
             throw e;
         }
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-        LOG.info("bucket {} has loaded in {} ms and is served", bucketId(), millis);
+        LOG.info("bucket {} loaded in {} ms and is available", bucketId(), millis);
         onChange.run();
         return false;
     }
@@ -324,8 +323,8 @@ public final class Bucket implements AutoCloseable {
         }
         String what =
                 failure instanceof UnreachableException
-                        ? "it waits for a file: "
-                        : "its indexes cannot be rebuilt: ";
+                        ? "a file is unavailable: "
+                        : "the indexes cannot be rebuilt: ";
         state = new Failed(what + failure.getMessage());
         onChange.run();
     }

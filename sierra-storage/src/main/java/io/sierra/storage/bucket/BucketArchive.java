@@ -46,7 +46,7 @@ public final class BucketArchive {
     private static final long LOOK_MILLIS = 100;
 
     /** Remedy for a copy of a data directory that has the links of the original. */
-    private static final String COPY_WITHOUT_LINKS = "stop it and copy it again with cp -rL";
+    private static final String COPY_WITHOUT_LINKS = "stop the server and make the copy again with cp -rL";
 
     private final int bucketId;
     private final BucketFiles files;
@@ -220,7 +220,7 @@ public final class BucketArchive {
                 copy.write(device, source, isCancelled);
                 copy.sync(device);
                 if (!copy.isCopyOf(device, source, isCancelled)) {
-                    throw new IOException(copy.target() + " does not keep what is written");
+                    throw new IOException(copy.target() + " failed verification: the data read back differs from the data written");
                 }
                 var _ = archive.open(); // else all this may have gone into an empty mount point
             } catch (IOException e) {
@@ -237,7 +237,7 @@ public final class BucketArchive {
         pending.putIfAbsent(number, new PendingCopy(copy, timing().nowNanos()));
         if (!isInGracePeriod(number)) {
             link(segment, copy);
-            LOG.info("segment {} of bucket {} is in the archive", number, bucketId);
+            LOG.info("moved segment {} of bucket {} to cold storage", number, bucketId);
             removeNote(segment, copy);
         }
     }
@@ -307,8 +307,7 @@ public final class BucketArchive {
                 settle(segment(number), isCancelled);
                 if (wasPending && !isPending(number) && !has(number)) {
                     LOG.warn(
-                            "the copy of segment {} of bucket {} is missing from the archive or"
-                                    + " differs after the grace period; the local file is kept",
+                            "the copy of segment {} of bucket {} in cold storage is missing or differs after the grace period; keeping the local file",
                             number,
                             bucketId);
                 }
@@ -431,7 +430,7 @@ public final class BucketArchive {
                 move(segment, isCancelled);
             }
         } catch (IOException e) {
-            LOG.warn("{} stays in the store for now: {}", segment.dataFile(), e.toString());
+            LOG.warn("{} remains on the local disk for now: {}", segment.dataFile(), e.toString());
         }
     }
 

@@ -98,7 +98,7 @@ public record BucketFiles(
                     && (reserve == null
                             || !allocator.allocateInReserve(end + carriedBytes, reserve))) {
                 throw new IOException(
-                        "%s: no room for a new segment: %s"
+                        "%s: cannot allocate disk space for a new segment: %s"
                                 .formatted(device.describe(path), allocator.shortage()));
             }
             ByteBuffer head = ByteBuffer.allocate((int) end).order(ByteOrder.LITTLE_ENDIAN);

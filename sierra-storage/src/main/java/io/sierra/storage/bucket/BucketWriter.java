@@ -59,7 +59,7 @@ final class BucketWriter implements AutoCloseable {
     static final int MAX_INDEXES = MAX_PENDING_SEALS + 1;
 
     /** Reason that is there with the class: a literal needs memory when it is first used. */
-    private static final String SOME_ERROR = "an error";
+    private static final String SOME_ERROR = "internal error";
 
     private static final Logger LOG = LoggerFactory.getLogger(BucketWriter.class);
 
@@ -352,7 +352,7 @@ final class BucketWriter implements AutoCloseable {
         SegmentId next = ended.segment().next();
         Shortage shortage = shortageOfSegment(reserve, carried.lengthBytes());
         if (shortage != null) {
-            return noNewSegment(shortage, "there is no room");
+            return noNewSegment(shortage, "not enough disk space");
         }
         rollingOver = true;
         try {
@@ -391,7 +391,7 @@ final class BucketWriter implements AutoCloseable {
     private Failure noNewSegment(Shortage shortage, String reason) {
         if (!shortage.equals(noNewSegment)) {
             LOG.warn(
-                    "bucket {}: no new segment: {}; appends are refused until there is one",
+                    "bucket {}: cannot create a new segment: {}; appends are rejected until it can be created",
                     bucketId,
                     reason);
             noNewSegment = shortage;
@@ -403,7 +403,7 @@ final class BucketWriter implements AutoCloseable {
         rollingOver = false;
         if (noNewSegment != null) {
             if (segmentWriter.shortage() == null) {
-                LOG.info("bucket {}: there is room again, appends resume", bucketId);
+                LOG.info("bucket {}: disk space is available again; accepting appends", bucketId);
             }
             noNewSegment = null;
         }
@@ -471,7 +471,7 @@ final class BucketWriter implements AutoCloseable {
         try {
             return files.hasRoomForSegment() ? null : new Shortage.DiskFull();
         } catch (IOException e) {
-            return new Shortage.Refused("the room on the disk is unknown: " + e);
+            return new Shortage.Refused("cannot determine the free disk space: " + e);
         }
     }
 
@@ -667,7 +667,7 @@ final class BucketWriter implements AutoCloseable {
         if (failure == null) {
             failure = SOME_ERROR; // first of all: there may be no memory for more
             failure = e.toString();
-            LOG.error("bucket {} takes no more writes until restart", bucketId, e);
+            LOG.error("bucket {} rejects writes until the server is restarted", bucketId, e);
         }
     }
 
@@ -764,7 +764,7 @@ final class BucketWriter implements AutoCloseable {
         if (refusal == null) {
             files.giveBackRoom(ended, end);
         } else {
-            LOG.info("bucket {}: the next start takes longer: {}", bucketId, refusal);
+            LOG.info("bucket {}: cannot seal the open segment, so the next startup will take longer: {}", bucketId, refusal);
         }
     }
 }

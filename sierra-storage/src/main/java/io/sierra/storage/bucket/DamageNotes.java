@@ -72,10 +72,10 @@ public final class DamageNotes {
             @JsonProperty("unread") @Nullable Unread unread) {
         Contents {
             if (formatVersion != FORMAT_VERSION) {
-                throw new IllegalArgumentException("format version " + formatVersion);
+                throw new IllegalArgumentException("unsupported format version " + formatVersion);
             }
             if (partitions == null) {
-                throw new IllegalArgumentException("there are no partitions");
+                throw new IllegalArgumentException("the list of partitions is missing");
             }
             partitions = Map.copyOf(partitions);
         }
@@ -99,8 +99,8 @@ public final class DamageNotes {
         DamageNotes notes = new DamageNotes(device, bucketId);
         String problem = device.exists(notes.path) ? notes.load() : null;
         if (problem != null) {
-            String damage = device.describe(notes.path) + " cannot be understood: " + problem;
-            LOG.error("damaged: {}", damage);
+            String damage = device.describe(notes.path) + " cannot be parsed: " + problem;
+            LOG.error("corruption detected: {}", damage);
             partitionIds.forEach(id -> notes.damages.put(id, damage));
             notes.areLost = true;
         }
@@ -114,7 +114,7 @@ public final class DamageNotes {
             file.read(bytes, 0);
             Contents contents = Json.MAPPER.readValue(bytes.array(), Contents.class);
             if (contents == null) {
-                return "it holds nothing";
+                return "the file is empty";
             }
             damages.putAll(Objects.requireNonNull(contents.partitions));
             unread = contents.unread;
@@ -126,7 +126,7 @@ public final class DamageNotes {
         } catch (IOException e) {
             // No damage yet: the error may pass, and the contents are known nowhere else.
             throw new IOException(
-                    "%s cannot be read: %s. If that lasts, put an empty file in its place: the bucket is out of service then, until 'sierradb repair --yes' has looked at all of it"
+                    "%s cannot be read: %s. If the error persists, replace it with an empty file; the bucket then stays offline until you run 'sierradb repair --yes'"
                             .formatted(device.describe(path), e.getMessage()),
                     e);
         }

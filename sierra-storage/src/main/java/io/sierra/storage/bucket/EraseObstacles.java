@@ -28,9 +28,9 @@ final class EraseObstacles {
     private static final int MAX_SEARCHED_BYTES = 64 << 10;
 
     private static final String REMEDY_ALONE =
-            "Stop the server and run `sierradb repair`, with --from a backup or with --accept-loss";
+            "Stop the server and run `sierradb repair` with --from TARGET or --accept-loss";
     private static final String REMEDY_IN_CLUSTER =
-            "Start this node with an empty directory while the others are up";
+            "Restart this node with an empty data directory while the other nodes are up";
 
     private final BucketFiles files;
     private final BucketIndex index;

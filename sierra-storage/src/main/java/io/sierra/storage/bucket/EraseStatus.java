@@ -26,7 +26,7 @@ public record EraseStatus(
                         waiting,
                         segmentsLeft,
                         oldestMillis,
-                        DAMAGE + "an event, which the log of the server names");
+                        DAMAGE + "an event that should be erased; see the server log for details");
     }
 
     /** Status of two buckets together. */

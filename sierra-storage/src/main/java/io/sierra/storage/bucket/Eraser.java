@@ -138,7 +138,7 @@ final class Eraser implements AutoCloseable {
         this.lookups = new OrderLookups(index, damage);
         this.task =
                 new BackgroundTask(
-                        "erasing in bucket " + bucketId,
+                        "compaction of bucket " + bucketId,
                         index.options().rebuilding(),
                         index.options(),
                         this::carryOutNext);
@@ -175,7 +175,7 @@ final class Eraser implements AutoCloseable {
                 MappedPages.read(() -> readOrders(log.partitionId(), reader, openSegment));
             } catch (CorruptSegmentException | PartitionFailedException e) {
                 if (hasOrders) {
-                    log.fail("an order to erase events cannot be read: " + e.getMessage());
+                    log.fail("a tombstone cannot be read: " + e.getMessage());
                 }
             }
         }
@@ -325,7 +325,7 @@ final class Eraser implements AutoCloseable {
     void noteEndProblem(@Nullable String found) {
         if (found != null && endProblem == null) {
             LOG.info(
-                    "bucket {}: erasing waits, as its segment cannot end yet: {}", bucketId, found);
+                    "bucket {}: compaction is delayed because the open segment cannot be sealed yet: {}", bucketId, found);
         }
         endProblem = found;
     }
@@ -442,11 +442,11 @@ final class Eraser implements AutoCloseable {
         notes().onExamined(batch.examinedSegments());
         notes().save();
         if (!carriedOut.isEmpty()) {
-            LOG.info("bucket {}: {} erasures are carried out", bucketId, carriedOut.size());
+            LOG.info("bucket {}: compaction applied {} tombstones", bucketId, carriedOut.size());
         }
         if (!heldUp.isEmpty()) {
             LOG.warn(
-                    "bucket {}: {} erasures wait, since {}",
+                    "bucket {}: {} tombstones cannot be applied: {}",
                     bucketId,
                     heldUp.size(),
                     heldUp.values().iterator().next());

@@ -69,7 +69,7 @@ final class LastSegment {
         }
         if (last >= numbers.size()) {
             throw new IOException(
-                    "%s: there are directories missing before it, and nothing is in it: move it away if it is no segment, else 'sierradb repair' or 'sierradb restore' a backup"
+                    "%s is empty, and earlier segment directories are missing: move it away if it is not a segment; otherwise run 'sierradb repair', or restore a backup with 'sierradb restore'"
                             .formatted(files.device().describe(segment.directory())));
         }
         files.device().delete(segment.dataFile());
@@ -84,7 +84,7 @@ final class LastSegment {
             int number = SegmentId.numberOf(name);
             if (number < 0) {
                 throw new IOException(
-                        "%s is no segment: move it away"
+                        "%s is not a segment: move it out of the data directory"
                                 .formatted(files.device().describe(segments + "/" + name)));
             }
             numbers.add(number);
@@ -149,7 +149,7 @@ final class LastSegment {
             } catch (IOException e) {
                 // It may be damaged. Or the disk is full, which must not keep the store closed; it
                 // takes no index then either.
-                LOG.warn("{}: its beginning is not written again: {}", file.name(), e.toString());
+                LOG.warn("{}: failed to rewrite the start of the file: {}", file.name(), e.toString());
             }
             file.sync();
         }
@@ -167,7 +167,7 @@ final class LastSegment {
             files.device().create(path).close();
             state = "was missing";
         }
-        return "%s %s: the index of the segment before proves that it had begun, and nobody knows what it held"
+        return "%s %s: the index of the previous segment shows that this segment existed, and its contents are unknown"
                 .formatted(file, state);
     }
 }

@@ -315,8 +315,8 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     @Override
     public void onDamage(DamagedRange damage) {
         lastCorruption = damage.start();
-        LOG.error("damaged: {}", damage.problem());
-        findings.add("damaged: " + damage.problem());
+        LOG.error("corruption detected: {}", damage.problem());
+        findings.add("corruption detected: " + damage.problem());
         if (firstDoubt == null && damage.entry() == null) {
             firstDoubt = damage.problem();
         }
@@ -338,9 +338,9 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     private void noteTail(long offset, @Nullable String unreadable) {
         String finding =
                 unreadable == null
-                        ? "%s: cut an unfinished write at offset %d that was never synced"
+                        ? "%s: truncated an incomplete write at offset %d that was never synced"
                                 .formatted(fileName, offset)
-                        : unreadable + "; nothing was stored there";
+                        : unreadable + "; no events were stored at that offset";
         LOG.warn(finding);
         findings.add(finding);
     }

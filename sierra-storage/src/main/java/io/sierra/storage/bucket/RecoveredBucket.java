@@ -152,7 +152,7 @@ final class RecoveredBucket implements AutoCloseable {
         }
         failed.forEach((damage, partitionIds) -> {
             partitionIds.sort(null);
-            String finding = "partitions %s are out of service: %s".formatted(partitionIds, damage);
+            String finding = "partitions %s are offline: %s".formatted(partitionIds, damage);
             LOG.error(finding);
             findings.add(finding);
         });

@@ -256,7 +256,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         try {
             return features.allow(feature, /* isNew= */ false) == null;
         } catch (IOException e) {
-            LOG.error("an entry waits until meta.json can be written", e);
+            LOG.error("cannot store a replicated entry until meta.json can be written", e);
             return false;
         }
     }
@@ -311,8 +311,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     private void tellOfReplaced(PartitionLog log, long end) {
         if (log.nextSequence() < end) {
             LOG.info(
-                    "partition {}: events {} to {} were not known to be confirmed and give way to"
-                            + " the leader's: `sierradb dump --bucket {} --events` shows both",
+                    "partition {}: events {} to {} were not known to be committed and are replaced by the leader's events; `sierradb dump --bucket {} --events` shows both",
                     log.partitionId(),
                     log.nextSequence(),
                     end - 1,

@@ -166,7 +166,7 @@ final class SealedSegments implements SegmentEvents {
     /** Reports the partitions whose position after the segment differs from that before it. */
     private void reportMissingSegment(int segmentNumber) throws IOException {
         String file = files.device().describe(files.segment(bucketId, segmentNumber).dataFile());
-        LOG.error("damaged: {} is missing", file);
+        LOG.error("corruption detected: {} is missing", file);
         int lastMissing = segmentNumber;
         while (isMissing(lastMissing + 1) && hasDirectory(lastMissing + 1)) {
             lastMissing++;
@@ -183,7 +183,7 @@ final class SealedSegments implements SegmentEvents {
         for (int id : logs.keySet()) {
             Position position = after == null ? null : after.positionOf(id);
             if (position == null) {
-                report(id, file + " is missing, and nobody knows what it held");
+                report(id, file + " is missing, and its contents are unknown");
             } else if (!before.walk.fits(position)) {
                 report(
                         id,
@@ -195,7 +195,7 @@ final class SealedSegments implements SegmentEvents {
     private static String lossBetween(Position last, Position next) {
         return next.nextSequence() <= last.nextSequence()
                 ? ""
-                : ", and with it sequences %d to %d of partition %d"
+                : "; it contained sequences %d to %d of partition %d"
                         .formatted(
                                 last.nextSequence(), next.nextSequence() - 1, last.partitionId());
     }
@@ -250,7 +250,7 @@ final class SealedSegments implements SegmentEvents {
             IndexFiles.forgetEvents(
                     files.device(), SegmentId.bucketDirectory(bucketId), segmentNumber);
         } catch (IOException e) {
-            LOG.warn("an old index of segment {} may stay: {}", segmentNumber, e.toString());
+            LOG.warn("failed to delete an outdated index of segment {}: {}", segmentNumber, e.toString());
         }
     }
 
@@ -272,7 +272,7 @@ final class SealedSegments implements SegmentEvents {
             long dataEnd = end == null ? FrameWalk.UNKNOWN_END : end.dataEnd();
             if (end != null && !end.hasDataEnd()) {
                 LOG.error(
-                        "damaged: the header of {}",
+                        "corruption detected in the header of {}",
                         files.device().describe(segment.next().dataFile()));
             }
             try (FrameWalk frames = FrameWalk.upTo(files.search(segment), dataEnd)) {
@@ -305,7 +305,7 @@ final class SealedSegments implements SegmentEvents {
 
         @Override
         public void onDamage(DamagedRange damage) {
-            LOG.error("damaged: {}", damage.problem());
+            LOG.error("corruption detected: {}", damage.problem());
         }
 
         /**
@@ -326,7 +326,7 @@ final class SealedSegments implements SegmentEvents {
                 report(
                         id,
                         doubts.isEmpty()
-                                ? "%s: nothing proves that no entries of partition %d are lost at its end"
+                                ? "%s: entries of partition %d may be lost at the end of the segment"
                                         .formatted(file, id)
                                 : doubts.getLast().problem());
             }

@@ -311,7 +311,7 @@ final class SegmentAllocator implements AutoCloseable {
     private void noteRoom() {
         if (shortage != null) {
             shortage = null;
-            LOG.info("{}: there is room again, appends resume", file.name());
+            LOG.info("{}: disk space is available again; accepting appends", file.name());
         }
     }
 
@@ -332,7 +332,7 @@ final class SegmentAllocator implements AutoCloseable {
     private boolean refuse(long end, Shortage found, String reason) {
         if (!found.equals(shortage)) {
             LOG.warn(
-                    "{}: no room up to offset {}: {}; appends are refused until there is",
+                    "{}: cannot allocate disk space up to offset {}: {}; appends are rejected until space is available",
                     file.name(),
                     end,
                     reason);

@@ -76,7 +76,7 @@ final class SegmentReplacer {
         try {
             files.device().delete(temporaryPath);
         } catch (IOException e) {
-            LOG.warn("{} stays until the next erasure: {}", temporaryPath, e.toString());
+            LOG.warn("failed to delete {}; the next compaction will remove it: {}", temporaryPath, e.toString());
         }
     }
 
@@ -123,7 +123,7 @@ final class SegmentReplacer {
         if (end == null || !end.hasDataEnd()) {
             return Outcome.passed(
                     files.device().describe(segment.dataFile())
-                            + " has no known end: the next segment is damaged");
+                            + ": cannot determine the end of the segment because the next segment is corrupt");
         }
         Plan plan = plan(segment, end, orders, partitionIds, isUrgent);
         SegmentEraser eraser = plan.eraser();

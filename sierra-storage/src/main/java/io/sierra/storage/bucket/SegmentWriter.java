@@ -272,7 +272,7 @@ final class SegmentWriter implements AutoCloseable {
         try {
             file.setSize(writtenEnd);
         } catch (IOException e) {
-            LOG.info("{}: what it does not use is not given back: {}", file.name(), e.toString());
+            LOG.info("{}: failed to release unused disk space: {}", file.name(), e.toString());
         }
     }
 }

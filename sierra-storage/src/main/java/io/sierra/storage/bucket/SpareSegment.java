@@ -165,7 +165,7 @@ final class SpareSegment implements AutoCloseable {
                 fillInBackground(); // other tasks of this thread have their turn
             }
         } catch (IOException | RuntimeException e) {
-            LOG.info("{}: not prepared, segments grow as they are written: {}", path, e.toString());
+            LOG.info("{}: preallocation failed, so segments will grow as they are written: {}", path, e.toString());
             discard();
             scheduled.set(false);
             state = State.FAILED;
@@ -210,7 +210,7 @@ final class SpareSegment implements AutoCloseable {
             closeFile();
             device.delete(path);
         } catch (IOException e) {
-            LOG.info("{}: cannot be deleted, the next start will: {}", path, e.toString());
+            LOG.info("failed to delete {}; it will be deleted at the next startup: {}", path, e.toString());
         }
     }
 

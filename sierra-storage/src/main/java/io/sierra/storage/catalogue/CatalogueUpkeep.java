@@ -87,9 +87,9 @@ final class CatalogueUpkeep implements AutoCloseable {
         this.index = index;
         this.reader = reader;
         this.files = files;
-        String name = "the catalogue of bucket " + bucketId;
+        String name = "the stream catalog of bucket " + bucketId;
         IndexOptions options = index.options();
-        making = new BackgroundTask("making " + name, options.listing(), options, this::doNext);
+        making = new BackgroundTask("building " + name, options.listing(), options, this::doNext);
         lanes = index.lanesFor(name, new Merges());
         index.onSealed(making::request);
         making.request();

@@ -66,7 +66,7 @@ final class RowBlock {
         if (block.getInt(CHECKSUM_OFFSET) != checksum(block, id, number)
                 || end <= ROWS_OFFSET
                 || end > LENGTH) {
-            throw new CorruptCatalogueException(id, "block " + number + " is damaged");
+            throw new CorruptCatalogueException(id, "block " + number + " is corrupt");
         }
         block.limit(end).position(ROWS_OFFSET);
     }

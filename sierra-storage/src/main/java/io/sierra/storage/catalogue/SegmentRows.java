@@ -99,7 +99,7 @@ final class SegmentRows {
             throws IOException {
         for (int i = 0; i < locations.length; i++) {
             if ((i & CANCEL_CHECK_MASK) == 0 && cancelled.getAsBoolean()) {
-                throw new IOException("the catalogue is not needed any more");
+                throw new IOException("building the stream catalog was canceled");
             }
             try {
                 FrameReader frame = cursor.moveToUnlessGone(locations[i]);
@@ -107,7 +107,7 @@ final class SegmentRows {
                 frame.rewindEvents();
                 visitor.accept(frame);
             } catch (CorruptSegmentException e) {
-                LOG.warn("left out of the list of streams: {}", e.getMessage());
+                LOG.warn("a corrupt frame is excluded from the stream catalog: {}", e.getMessage());
             }
         }
     }

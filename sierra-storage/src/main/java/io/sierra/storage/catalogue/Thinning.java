@@ -45,7 +45,7 @@ final class Thinning {
             expired.delete(ids);
             return true;
         } catch (CorruptCatalogueException e) {
-            LOG.warn("making again, with all that follows: {}", e.getMessage());
+            LOG.warn("rebuilding a file of the stream catalog and all later files: {}", e.getMessage());
             // Later files go, too: nothing else tells in which of them streams begin now.
             int first = files.dropFrom(e.id().firstSegment());
             expired.delete(ids.stream().filter(id -> id.segment() >= first).toList());
@@ -99,7 +99,7 @@ final class Thinning {
             } else if (has < after) { // it was made during a rewrite, or of damaged frames
                 throw new CorruptCatalogueException(
                         file.id(),
-                        "it knows of %d expired events in segment %d, expected %d or %d"
+                        "the file records %d expired events in segment %d, expected %d or %d"
                                 .formatted(has, segment, before, after));
             }
         }

@@ -183,7 +183,7 @@ public record Erasure(
                     expiry);
         } catch (IOException | IllegalArgumentException e) {
             LOG.warn(
-                    "event {} of {} in partition {} is no order to erase: {}",
+                    "event {} of {} in partition {} is not a valid tombstone: {}",
                     number,
                     STREAM,
                     partitionId,

@@ -86,7 +86,7 @@ public final class OrderFields {
         OrderFields fields = new OrderFields();
         try (JsonParser json = JSON.createParser(new String(payload, StandardCharsets.UTF_8))) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
-                throw new IOException("its payload is no object");
+                throw new IOException("the payload is not a JSON object");
             }
             while (json.nextToken() == JsonToken.FIELD_NAME) {
                 String name = json.currentName();

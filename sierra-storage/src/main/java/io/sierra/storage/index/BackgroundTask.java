@@ -96,7 +96,7 @@ public final class BackgroundTask implements AutoCloseable {
             boolean more = true;
             while (more) more = MappedPages.read(step::run);
         } catch (IOException | RuntimeException | Error e) {
-            log.warn("{} failed, which leaves it to the next start: {}", name, e.toString());
+            log.warn("{} failed and will be retried at the next startup: {}", name, e.toString());
         }
     }
 
@@ -130,14 +130,14 @@ public final class BackgroundTask implements AutoCloseable {
     }
 
     private void onSuccess() {
-        if (lastError != null) log.info("{} works again", name);
+        if (lastError != null) log.info("{} succeeded after an earlier failure", name);
         lastError = null;
         retryMillis = options.firstRetryMillis();
     }
 
     private void onFailure(Throwable failure) {
         if (lastError == null) {
-            log.warn("{} failed and will be tried again: {}", name, failure.toString());
+            log.warn("{} failed and will be retried: {}", name, failure.toString());
         }
         lastError =
                 name + ": " + Objects.requireNonNullElse(failure.getMessage(), failure.toString());

@@ -119,7 +119,7 @@ public final class IndexCheck {
                             problem(
                                     file.header().id(),
                                     0,
-                                    "lacks entries of the frames in segment " + segment));
+                                    "lacks entries for frames in segment " + segment));
                 }
             }
         } catch (NoSuchFileException _) {
@@ -225,7 +225,7 @@ public final class IndexCheck {
         return new Problem(
                 directoryOf(run),
                 0,
-                "its entries are not those of the frames in segment " + segment,
+                "the entries do not match the frames in segment " + segment,
                 false);
     }
 

@@ -100,7 +100,7 @@ record IndexFileHeader(
                 || !isCount(header.postingCount)
                 || !isCount(header.filterLineCount)
                 || header.filterLineCount == 0) {
-            return Optional.of("impossible counts in " + header);
+            return Optional.of("invalid counts in " + header);
         }
         return mismatch("length", IndexBlock.fileLength(header.payloadLength()), lengthBytes);
     }

@@ -182,10 +182,10 @@ final class TableRecovery {
         try {
             tables.add(store.open(run));
         } catch (CorruptIndexException e) {
-            log.info("a run of indexes is not whole and will be merged again: {}", e.getMessage());
+            log.info("a merged index is incomplete and will be rebuilt: {}", e.getMessage());
             store.deleteRun(run);
         } catch (IOException e) {
-            log.warn("a run of indexes is left out and will be merged again: {}", e.getMessage());
+            log.warn("a merged index cannot be opened and will be rebuilt: {}", e.getMessage());
         }
     }
 
@@ -226,7 +226,7 @@ final class TableRecovery {
         try {
             store.deleteParts(segment);
         } catch (IOException e) {
-            log.info("files of the parts of segment {} stay: {}", segment, e.toString());
+            log.info("failed to delete the partial indexes of segment {}: {}", segment, e.toString());
         }
     }
 
@@ -248,7 +248,7 @@ final class TableRecovery {
 
     /** Logs no warning: a crash before the files were written leaves a missing index. */
     private static void noteMissing(IOException e) {
-        log.info("the index of a segment has to be rebuilt: {}", e.getMessage());
+        log.info("the index of a segment must be rebuilt: {}", e.getMessage());
     }
 
     /** Whether the index is one of the newest few, which fit into memory if the disk is full. */
@@ -263,7 +263,7 @@ final class TableRecovery {
 
     /** Keeps an index in memory, and all later ones. */
     private void letWait(Unindexed first, IOException reason) {
-        log.warn("the index of segment {} has to wait: {}", first.segment(), reason.getMessage());
+        log.warn("cannot write the index of segment {} yet; keeping it in memory: {}", first.segment(), reason.getMessage());
         firstWaiting = first.segment();
         waitingPart = first.part();
         missing.removeIf(index -> index.segment() > firstWaiting);

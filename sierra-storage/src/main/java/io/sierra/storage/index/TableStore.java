@@ -126,7 +126,7 @@ final class TableStore {
         IndexFile file = table.events().file();
         table.discard();
         throw file.corrupt(
-                "made from " + table.dataLengthBytes() + " bytes of data, expected " + expected);
+                "built from " + table.dataLengthBytes() + " bytes of data, expected " + expected);
     }
 
     /** Shows the events of a part of a segment, unless it is cancelled, and returns its end. */

@@ -105,7 +105,7 @@ public interface Device extends AutoCloseable {
      *     describes} it
      */
     default void createLink(String path, String target) throws IOException {
-        throw new IOException(describe(path) + ": there are no links on this device");
+        throw new IOException(describe(path) + ": this device does not support links");
     }
 
     /**

@@ -84,7 +84,7 @@ final class DirectoryLock {
                 throw e;
             }
         } catch (OverlappingFileLockException e) {
-            String here = PID + ": this process has it open already";
+            String here = PID + ": this process has already opened it";
             throw new IOException(directory + " is in use by process " + here, e);
         }
     }
@@ -213,11 +213,7 @@ final class DirectoryLock {
         String found = read(file);
         if (!found.equals(text)) {
             throw new IOException(
-                    "another process has taken "
-                            + directory
-                            + " (process "
-                            + pidIn(found)
-                            + "), so this one no longer writes there");
+                    "another process has locked " + directory + " (process " + pidIn(found) + "), so this process has stopped writing to it");
         }
     }
 

@@ -158,7 +158,7 @@ public final class FileDevice implements Device {
             return new ChannelFile(file, blockBytes, options);
         } catch (NoSuchFileException _) {
             Links.requireTarget(file);
-            throw new NoSuchFileException(file.toString(), null, "there is no such file");
+            throw new NoSuchFileException(file.toString(), null, "no such file");
         } catch (FileSystemException e) {
             Links.requireTarget(file); // a mount whose server is gone gives other errors
             throw e;
@@ -301,7 +301,7 @@ public final class FileDevice implements Device {
     private File disk() throws IOException {
         File disk = directory.toFile();
         if (disk.getTotalSpace() == 0) {
-            throw new IOException("cannot tell how much room there is in " + directory);
+            throw new IOException("cannot determine the free disk space in " + directory);
         }
         return disk;
     }

@@ -46,7 +46,7 @@ public final class MappedPages {
                 throwPendingError(); // also after an exception, which may rest on nonsense
             }
         } catch (InternalError e) {
-            throw new IOException("the disk cannot read a page of a mapped file", e);
+            throw new IOException("I/O error while reading a memory-mapped file", e);
         }
     }
 

@@ -117,7 +117,7 @@ public final class PackedFile implements DeviceFile {
     }
 
     private IOException sealed() {
-        return new IOException(name() + " is packed and cannot be changed");
+        return new IOException(name() + " is compacted and cannot be modified");
     }
 
     @Override

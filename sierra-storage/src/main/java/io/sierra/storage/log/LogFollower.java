@@ -217,7 +217,7 @@ public final class LogFollower<E extends LogFollower.Entry> {
     public void dropFrom(long logIndex) {
         if (logIndex <= confirmedIndex()) {
             throw new IllegalStateException(
-                    "entry %d of partition %d is confirmed and cannot be dropped"
+                    "entry %d of partition %d is committed and cannot be dropped"
                             .formatted(logIndex, partitionId));
         }
         while (!unconfirmed.isEmpty() && unconfirmed.getLast().logIndex() >= logIndex) {

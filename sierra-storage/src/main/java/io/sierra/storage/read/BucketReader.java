@@ -152,7 +152,7 @@ public final class BucketReader {
             LOG.debug("a prefetch failed", e);
             wanted.clear(); // the results may be nonsense
         } catch (RuntimeException e) {
-            LOG.warn("a prefetch failed; the read itself says what is wrong", e);
+            LOG.warn("a prefetch failed; the read that follows will report the cause", e);
             wanted.clear();
         }
     }
@@ -397,7 +397,7 @@ public final class BucketReader {
             return true;
         }
         throw new IOException(
-                "%s: the index names offset %d for version %d of stream %s, which is not there"
+                "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset"
                         .formatted(
                                 files.of(frame.segment().segmentNumber()).description(),
                                 frame.fileOffset(),

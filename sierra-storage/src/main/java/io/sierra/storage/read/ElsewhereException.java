@@ -8,7 +8,7 @@ public final class ElsewhereException extends IOException {
 
     /** Says that another node has to be asked. */
     public ElsewhereException() {
-        super("another node has to be asked");
+        super("the read must be served by another node");
     }
 
     /** Omits the stack trace: the read is begun again where it may wait. */

@@ -114,7 +114,7 @@ public interface EventReader {
      * has trimmed all of it.
      */
     default long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
-        throw new IOException("the lives of streams are not known here");
+        throw new IOException("this reader does not support stream generations");
     }
 
     /** The same as of a watermark: later deletions are ignored. */
@@ -201,7 +201,7 @@ public interface EventReader {
      */
     default ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
             throws IOException {
-        throw new IOException("what has expired is not known here");
+        throw new IOException("this reader cannot report expired events");
     }
 
     /**
@@ -213,7 +213,7 @@ public interface EventReader {
      */
     default StreamPage listStreams(StreamRange range, int count, long[] watermarks)
             throws IOException {
-        throw new IOException("streams cannot be listed here");
+        throw new IOException("this reader cannot list streams");
     }
 
     /**

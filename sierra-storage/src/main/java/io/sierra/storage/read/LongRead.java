@@ -17,7 +17,7 @@ public final class LongRead {
         private static final long serialVersionUID = 1;
 
         private AbandonedException() {
-            super("a long read ends when its client closes its side of the connection");
+            super("the read was canceled because the client closed its side of the connection");
         }
     }
 

@@ -16,7 +16,7 @@ public final class PartitionFailedException extends IOException {
      * @param reason for which it is out of service
      */
     public PartitionFailedException(int partitionId, String reason, @Nullable Throwable cause) {
-        super("partition %d is out of service: %s".formatted(partitionId, reason), cause);
+        super("partition %d is offline: %s".formatted(partitionId, reason), cause);
         this.partitionId = partitionId;
         this.reason = reason;
     }

@@ -39,7 +39,7 @@ final class PartitionWalk extends EventWalk {
         long event = wanted - frame.firstSequence();
         if (frame.partitionId() != partitionId || event < 0 || event >= frame.eventCount()) {
             throw new IOException(
-                    "%s: the index names offset %d for sequence %d of partition %d, which is not there"
+                    "%s: the index points to offset %d for sequence %d of partition %d, but the event is not at that offset"
                             .formatted(
                                     cursor.description(), frame.fileOffset(), wanted, partitionId));
         }

@@ -28,7 +28,7 @@ public final class SharedThreads {
         private static final long serialVersionUID = 1;
 
         private InArchiveException() {
-            super("the archive has to be read");
+            super("the read requires cold storage");
         }
 
         /** Omits the stack trace: this is no failure. */

@@ -38,7 +38,7 @@ final class StreamByStream {
             long events = reader.countEvents(prefix, EventGrouping.NONE, watermarks).events();
             if (events > MAX_READ) {
                 throw new CountRefusedException(
-                        "the events of these streams have to be read, %d at most, and there are %d"
+                        "this count has to read the events of the matching streams, which is limited to %d events, but they have %d"
                                 .formatted(MAX_READ, events));
             }
         }

@@ -15,13 +15,13 @@ public interface StreamLister {
                 @Override
                 public StreamPage list(StreamRange range, int count, IntPredicate partitions)
                         throws IOException {
-                    throw new IOException("streams cannot be listed here");
+                    throw new IOException("this reader cannot list streams");
                 }
 
                 @Override
                 public EventCounts count(EventGrouping by, IntPredicate partitions)
                         throws IOException {
-                    throw new IOException("events cannot be counted here");
+                    throw new IOException("this reader cannot count events");
                 }
             };
 
@@ -41,7 +41,7 @@ public interface StreamLister {
 
     /** Counts the streams whose names have a prefix, and their events. */
     default EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException {
-        throw new IOException("events cannot be counted here");
+        throw new IOException("this reader cannot count events");
     }
 
     /**

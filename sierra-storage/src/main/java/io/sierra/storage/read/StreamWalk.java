@@ -70,7 +70,7 @@ final class StreamWalk extends EventWalk {
 
         if (!moveToVersion(frame, wanted)) {
             throw new IOException(
-                    "%s: the index names offset %d for version %d of stream %s, which is not there"
+                    "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset"
                             .formatted(
                                     cursor.description(), frame.fileOffset(), wanted, stream.id()));
         }

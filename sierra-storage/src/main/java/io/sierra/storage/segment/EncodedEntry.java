@@ -32,7 +32,7 @@ public final class EncodedEntry {
         FrameKind kind =
                 isFrame ? FrameKind.ofCode(this.frame.getShort(FrameLayout.KIND_OFFSET)) : null;
         if (kind == null || !kind.isLogEntry()) {
-            throw new IllegalArgumentException("no entry of a log: " + frame.length + " bytes");
+            throw new IllegalArgumentException("invalid log entry of " + frame.length + " bytes");
         }
     }
 

@@ -216,10 +216,10 @@ public final class FrameReader {
                     fileOffset,
                     "end of the log",
                     "known",
-                    "not: a repair has put back what a backup had, which is all before");
+                    "unknown: a repair restored only the data before this offset from a backup");
         }
         return new CorruptSegmentException(
-                file, fileOffset, "frame", "inside the file", "beyond its end: it was cut off");
+                file, fileOffset, "frame", "inside the file", "beyond its end: the file was truncated");
     }
 
     private void place(long fileOffset) {

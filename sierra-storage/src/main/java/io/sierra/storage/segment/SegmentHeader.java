@@ -128,7 +128,7 @@ public record SegmentHeader(
             SegmentHeader header = read(file, segment);
             if (!header.isOfStore(storeId)) {
                 throw new CorruptSegmentException(
-                        file.name(), 0, "store id", storeId, "that of another store");
+                        file.name(), 0, "store id", storeId, "the id of another store");
             }
             return header;
         }

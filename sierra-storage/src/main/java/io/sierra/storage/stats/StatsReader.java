@@ -91,7 +91,7 @@ public final class StatsReader {
     private void requireNewest(SegmentFile newest) throws IOException {
         if (!newest.hasFrames()) {
             throw new IOException(
-                    "%s is missing: 'sierradb verify' says what is known of it, 'sierradb repair' or 'sierradb restore' a backup"
+                    "%s is missing: run 'sierradb verify' for details, then run 'sierradb repair', or restore a backup with 'sierradb restore'"
                             .formatted(store.describe(newest.id().dataFile())));
         }
     }
