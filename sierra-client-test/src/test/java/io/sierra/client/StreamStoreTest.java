@@ -87,7 +87,7 @@ class StreamStoreTest {
                 .extracting(ParkedEvents.Entry::reason)
                 .containsExactly(
                         "java.lang.IllegalStateException: x.Mails$NoUserException",
-                        "the log tells why",
+                        "see the application log",
                         ParkedEvents.BEHIND);
     }
 

@@ -268,7 +268,7 @@ final class DeprecatedClusterApiTest {
         assertThat(membership.refusalOfErasures())
                 .isEqualTo(
                         new Failure.InvalidArgument(
-                                "nothing can be erased until node 1, which has version 0.1.0, is"
+                                "events cannot be erased until node 1, which has version 0.1.0, is"
                                         + " upgraded"));
         assertThat(membership.refusalOfLongIds()).isNotNull();
         assertThat(hello.life()).isEqualTo(7);

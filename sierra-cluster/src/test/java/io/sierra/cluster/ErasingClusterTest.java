@@ -196,7 +196,7 @@ final class ErasingClusterTest {
                 assertThat(cluster.node(i).erasures(CUSTOMER).getLast().status()).isNull();
             }
             assertThat(cluster.node(2).erasures(null).getLast().problem())
-                    .contains("is not complete there");
+                    .contains("has not caught up on that node");
             disk.setUsableBytes(Long.MAX_VALUE);
             TestCluster.await("all are done", () -> countDone(cluster.node(2)) == NODES);
             assertThat(Markers.in(disk, SECRET)).isEmpty();

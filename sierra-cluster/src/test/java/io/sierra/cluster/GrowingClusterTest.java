@@ -179,7 +179,7 @@ final class GrowingClusterTest {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(1))
-                    .withMessage("N must be 2 to 1024 and not 1");
+                    .withMessage("N must be between 2 and 1024, but got 1");
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(3))
                     .withMessageEndingWith("--node-count 3");
@@ -193,10 +193,10 @@ final class GrowingClusterTest {
             LocalNode node = cluster.node(0);
             assertThatIOException()
                     .isThrownBy(() -> node.resize(4))
-                    .withMessage("the cluster has not begun");
+                    .withMessage("the cluster has not formed yet");
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(1))
-                    .withMessage("N must be 2 to 1024 and not 1");
+                    .withMessage("N must be between 2 and 1024, but got 1");
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(2))
                     .withMessage("N must not be less than replication.factor, which is 3 here");

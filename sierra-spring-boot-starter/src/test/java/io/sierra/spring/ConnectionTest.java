@@ -35,7 +35,7 @@ class ConnectionTest extends StarterTest {
                     .run(context ->
                             assertThat(context)
                                     .getFailure()
-                                    .hasMessageContaining("no node answers"));
+                                    .hasMessageContaining("no node is reachable"));
         }
     }
 

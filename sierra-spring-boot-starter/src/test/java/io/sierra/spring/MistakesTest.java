@@ -130,28 +130,28 @@ class MistakesTest extends StarterTest {
     static Stream<Arguments> mistakes() throws ClassNotFoundException {
         return Stream.of(
                 arguments(
-                        WithoutName.class, "Happened has no @EventName", "each with an @EventName"),
+                        WithoutName.class, "Happened has no @EventName", "each with a unique @EventName"),
                 arguments(
                         WithoutRules.class,
-                        "needs its rules",
+                        "requires exactly one Decider bean",
                         "Decider<java.lang.String, java.lang.Integer"),
                 arguments(
                         WithoutDatabase.class,
-                        "there is no DataSource",
+                        "requires exactly one DataSource bean",
                         "spring-boot-starter-jdbc"),
-                arguments(Twice.class, "has the name \"größe\", and so has", "its own name"),
-                arguments(TwoParameters.class, "TwoParameters.on has 2 parameters", "Give it one"),
-                arguments(Untyped.class, "does not tell the type", "Recorded<OrderEvent>"),
-                arguments(Later.class, "returns something", "void"),
+                arguments(Twice.class, "has the same name, \"größe\", as", "a unique name"),
+                arguments(TwoParameters.class, "TwoParameters.on has 2 parameters", "Declare exactly one parameter"),
+                arguments(Untyped.class, "does not declare its event type", "Recorded<OrderEvent>"),
+                arguments(Later.class, "returns a value", "void"),
                 arguments(Elsewhere.class, "is @Async", "Remove"),
-                arguments(Apart.class, "a propagation", "Remove"),
-                arguments(OtherDatabase.class, "a manager of its own", "Remove"),
-                arguments(Repeated.class, "is @Retryable", "after a rollback"),
-                arguments(Outside.class, "a propagation", "Remove"),
+                arguments(Apart.class, "its own propagation", "Remove"),
+                arguments(OtherDatabase.class, "or transaction manager", "Remove"),
+                arguments(Repeated.class, "is @Retryable", "rolls back and retries"),
+                arguments(Outside.class, "its own propagation", "Remove"),
                 arguments(Private.class, "cannot be called", "private and final"),
-                arguments(Scoped.class, "has a scope", "singleton"),
-                arguments(Batch.class, "takes a batch", "Take one event"),
-                arguments(VersionZero.class, "a version of 1 or more", "the annotation"),
+                arguments(Scoped.class, "belongs to a scoped bean", "singleton"),
+                arguments(Batch.class, "takes a batch", "Take a single event"),
+                arguments(VersionZero.class, "a version of at least 1", "the annotation"),
                 arguments(
                         Class.forName("samples.Suspended"),
                         "is a suspending function",
@@ -169,7 +169,7 @@ class MistakesTest extends StarterTest {
     void wrongAddress_namesTheProperty() {
         assertExplained(
                 application.withPropertyValues("sierra.nodes=db1:port"),
-                "'db1:port' is not an address",
+                "'db1:port' is not a valid address",
                 "sierra.nodes");
     }
 
@@ -194,6 +194,6 @@ class MistakesTest extends StarterTest {
                         .web(WebApplicationType.NONE);
         assertThatThrownBy(() -> wrong.run("--sierra.nodes=" + node.address()))
                 .isInstanceOf(SierraSetupException.class);
-        assertThat(output).contains("APPLICATION FAILED TO START", "Let it return void");
+        assertThat(output).contains("APPLICATION FAILED TO START", "Change the return type to void");
     }
 }

@@ -231,7 +231,7 @@ final class ArchiveTest {
                         1,
                         () -> archive.flipBits(copies().getFirst(), 100_000, 1));
 
-        assertThat(move().problem()).contains("does not keep what is written");
+        assertThat(move().problem()).contains("failed verification");
 
         assertThat(copies()).isEmpty();
         assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
@@ -241,7 +241,7 @@ final class ArchiveTest {
     void damagedSegment_stays() throws IOException {
         disk.flipBits(StoreOnDisk.dataFile(0), 50_000, 1);
 
-        assertThat(move().problem()).contains("a damaged segment stays", StoreOnDisk.dataFile(0));
+        assertThat(move().problem()).contains("a corrupt segment cannot be moved", StoreOnDisk.dataFile(0));
 
         assertThat(archiver.status().archivedSegments()).isOne();
         Heard scrub = new Heard();

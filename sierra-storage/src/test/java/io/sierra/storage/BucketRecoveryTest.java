@@ -200,7 +200,7 @@ final class BucketRecoveryTest {
             disk.overwrite(0, first.start(), (int) (first.end() - first.start()), 0);
             disk.overwrite(0, second.start(), (int) (second.end() - second.start()), 0x5A);
             disk.start();
-            assertThat(disk.findings()).filteredOn(text -> text.startsWith("damaged")).hasSize(2);
+            assertThat(disk.findings()).filteredOn(text -> text.startsWith("corruption detected")).hasSize(2);
             disk.assertOutOfService(0);
             disk.assertOutOfService(2);
             assertThat(disk.payloads(1)).hasSize(10);
@@ -397,7 +397,7 @@ final class BucketRecoveryTest {
             assertThat(disk.findings())
                     .singleElement()
                     .asString()
-                    .endsWith("; nothing was stored there");
+                    .endsWith("; no events were stored at that offset");
             assertThat(disk.payloads(0)).containsExactly("a0");
             disk.append(0, "a1");
             disk.append(1, "b0");

@@ -81,7 +81,7 @@ final class CountRefusalTest {
                 .isEqualTo(reader.events);
         assertThatThrownBy(() -> reader.countEvents(prefix, EventGrouping.NAME, ends))
                 .isInstanceOf(CountRefusedException.class)
-                .hasMessageContaining("1000000 at most, and there are 1000001");
+                .hasMessageContaining("limited to 1000000 events, but they have 1000001");
     }
 
     @Test
@@ -110,6 +110,6 @@ final class CountRefusalTest {
         tally.addName(NewEvents.utf8("another"), 1);
         assertThatThrownBy(tally::counts)
                 .isInstanceOf(CountRefusedException.class)
-                .hasMessageContaining("more than 100000 different names");
+                .hasMessageContaining("more than 100000 distinct names");
     }
 }

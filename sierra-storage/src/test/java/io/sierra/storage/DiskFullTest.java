@@ -307,7 +307,7 @@ final class DiskFullTest {
             disk.disk().delete(StoreOnDisk.dataFile(0));
             assertThatThrownBy(() -> disk.startWithUsableBytes(LITTLE))
                     .isInstanceOf(IOException.class)
-                    .hasMessageEndingWith("no room for a new segment: disk full");
+                    .hasMessageEndingWith("cannot allocate disk space for a new segment: disk full");
             disk.start();
             disk.append(0, "room");
         }

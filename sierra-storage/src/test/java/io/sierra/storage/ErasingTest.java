@@ -744,7 +744,7 @@ final class ErasingTest {
             letTimePass(store);
 
             assertThat(store.eraseStatus(PERSON).problem())
-                    .contains("copy of an event", "with an empty directory");
+                    .contains("copy of an event", "with an empty data directory");
         }
     }
 

@@ -311,7 +311,7 @@ final class FieldLessonsTest {
                 }
                 disk.start();
                 assertThat(disk.payloads(0)).containsExactly("a");
-                assertThat(disk.findings()).singleElement().asString().contains("cut");
+                assertThat(disk.findings()).singleElement().asString().contains("truncated");
             }
         }
     }

@@ -124,7 +124,7 @@ final class LateDamageTest {
                                 .reader()
                                 .scanStream(
                                         StreamId.of(STREAM), key(0), 0, 99, 99, 99_999, _ -> true))
-                .hasMessageContainingAll("partition 0 is out of service", "data.evts");
+                .hasMessageContainingAll("partition 0 is offline", "data.evts");
     }
 
     @Test
@@ -140,13 +140,13 @@ final class LateDamageTest {
                         disk.store()
                                 .reader()
                                 .scanPartition(0, 19_000, 19_999, 9, 99_999, _ -> true))
-                .hasMessageContainingAll("partition 0 is out of service", "data.evts");
+                .hasMessageContainingAll("partition 0 is offline", "data.evts");
     }
 
     @Test
     void version_failsInsteadOfBeingTooSmall() {
         assertThatThrownBy(() ->
                         disk.store().reader().streamVersion(StreamId.of(STREAM), key(0), 99_999))
-                .hasMessageContainingAll("partition 0 is out of service", "data.evts");
+                .hasMessageContainingAll("partition 0 is offline", "data.evts");
     }
 }

@@ -198,7 +198,7 @@ final class LongSegmentsTest {
 
         assertThat(Heard.ofVerify(disk).findings).isNotEmpty();
         start();
-        assertThat(store.bucket(0).damageOf(0)).contains("proves that it had begun");
+        assertThat(store.bucket(0).damageOf(0)).contains("shows that this segment existed");
     }
 
     @Test
@@ -259,11 +259,11 @@ final class LongSegmentsTest {
         kill();
         disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 13"), 1);
         start(faults -> faults.failAt(Faults.Operation.OPEN, "part-1.stream"));
-        assertThat(store.recoveryFindings(0)).anyMatch(finding -> finding.contains("damaged"));
+        assertThat(store.recoveryFindings(0)).anyMatch(finding -> finding.contains("corruption detected"));
         kill();
 
         start();
-        assertThat(store.recoveryFindings(0)).anyMatch(found -> found.contains("out of service"));
+        assertThat(store.recoveryFindings(0)).anyMatch(found -> found.contains("offline"));
     }
 
     @Test
@@ -274,7 +274,7 @@ final class LongSegmentsTest {
 
         StoreOnDisk.reindex(disk); // drops the notes of damage that it has not met
         start();
-        assertThat(store.recoveryFindings(0)).anyMatch(finding -> finding.contains("damaged"));
+        assertThat(store.recoveryFindings(0)).anyMatch(finding -> finding.contains("corruption detected"));
     }
 
     @Test

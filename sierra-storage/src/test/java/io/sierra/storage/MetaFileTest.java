@@ -125,7 +125,7 @@ final class MetaFileTest {
         store.append(NewEvents.event("客户", "{}"));
         assertThatThrownBy(() -> store.closeWithLayout(4, 2 << 20))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("has events");
+                .hasMessageContaining("already contains events");
         try (EventStore again = EventStore.open(disk, OPTIONS)) {
             assertThat(again.streamVersion(StreamId.of("客户"))).isZero();
         }
@@ -195,7 +195,7 @@ final class MetaFileTest {
     private void assertDamaged() {
         assertThatThrownBy(() -> EventStore.open(disk, OPTIONS))
                 .isInstanceOf(IOException.class)
-                .hasMessageContainingAll("meta.json", "damaged");
+                .hasMessageContainingAll("meta.json", "corrupt");
     }
 
     @Test
@@ -225,7 +225,7 @@ final class MetaFileTest {
         write(COMPLETE.replace(": 1,", ": 3, \"features\": [\"tags\", \"new\"], \"sizes\": [1],"));
         assertThatThrownBy(() -> MetaFile.readIfUndamaged(disk))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("does not know, new: use the program that wrote it");
+                .hasMessageContaining("does not support (new): use the version that wrote the store");
     }
 
     /** Programs that know no features open a store as long as it needs none. */

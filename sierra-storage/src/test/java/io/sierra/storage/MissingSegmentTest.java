@@ -95,7 +95,7 @@ final class MissingSegmentTest {
         List<Finding> findings = RepairTest.verify(disk.disk());
         assertThat(findings).hasSize(1);
         assertThat(findings.getFirst().problem())
-                .contains(StoreOnDisk.dataFile(3), "nobody knows what it held");
+                .contains(StoreOnDisk.dataFile(3), "its contents are unknown");
 
         List<String> damages = new ArrayList<>();
         UUID storeId = MetaFile.read(disk.disk()).storeId();
@@ -163,7 +163,7 @@ final class MissingSegmentTest {
         deleteIndexes(3);
 
         assertThatThrownBy(disk::start)
-                .hasMessageContaining("segments/0000000005: there are directories missing before")
+                .hasMessageContaining("segments/0000000005 is empty, and earlier segment directories are missing")
                 .hasMessageContaining("sierradb repair");
     }
 
@@ -172,7 +172,7 @@ final class MissingSegmentTest {
         disk.disk().createDirectories("buckets/00000/segments/old");
 
         assertThatThrownBy(disk::start)
-                .hasMessageContaining("segments/old is no segment: move it away");
+                .hasMessageContaining("segments/old is not a segment: move it out of the data directory");
     }
 
     private void deleteDirectory(int segment) throws IOException {

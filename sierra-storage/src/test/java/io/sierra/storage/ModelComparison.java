@@ -167,7 +167,7 @@ final class ModelComparison {
             if (!model.hasLost()) {
                 throw e;
             }
-            requireSays(e, "out of service");
+            requireSays(e, "offline");
         }
     }
 
@@ -377,7 +377,7 @@ final class ModelComparison {
             requireEqual(found, model.liveOf(expected), "concerned partition " + partitionId);
         } else {
             requirePrefix(found, model.liveOf(expected), "concerned partition " + partitionId);
-            requireSays(refusal, "data.evts|out of service");
+            requireSays(refusal, "data.evts|offline");
         }
         for (StoredEvent event : expected) {
             if (random.nextInt(3) == 0) {
@@ -402,7 +402,7 @@ final class ModelComparison {
                 checkId(event);
             }
         } catch (IOException e) {
-            requireSays(e, "data.evts|out of service");
+            requireSays(e, "data.evts|offline");
         }
     }
 
@@ -426,7 +426,7 @@ final class ModelComparison {
     private void checkOutOfService(int partitionId) throws IOException {
         IOException refusal = scanConcerned(partitionId, new ArrayList<>());
         assertThat(refusal).as("scan of damaged partition %d", partitionId).isNotNull();
-        assertThat(refusal).hasMessageContaining("partition " + partitionId + " is out of service");
+        assertThat(refusal).hasMessageContaining("partition " + partitionId + " is offline");
         List<StoredEvent> before = new ArrayList<>();
         EventReader reader = store.reader();
         try {

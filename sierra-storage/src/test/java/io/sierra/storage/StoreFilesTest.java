@@ -183,7 +183,7 @@ final class StoreFilesTest {
         Walk walk = walk(1);
 
         assertThat(walk.damages()).extracting(Damage::start).containsExactly(last.start());
-        assertThat(walk.damages().getFirst().problem()).contains("was cut off");
+        assertThat(walk.damages().getFirst().problem()).contains("was truncated");
         assertThat(walk.tornTail()).isFalse();
         disk.start();
     }
@@ -244,7 +244,7 @@ final class StoreFilesTest {
         Files.delete(directory.resolve("meta.json"));
         assertThatThrownBy(() -> StoreFiles.open(directory))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("meta.json is missing, but there are buckets beside it");
+                .hasMessageContaining("meta.json is missing, but the directory contains buckets");
         Path missing = directory.resolve("missing");
         assertThatThrownBy(() -> StoreFiles.open(missing))
                 .isInstanceOf(IOException.class)

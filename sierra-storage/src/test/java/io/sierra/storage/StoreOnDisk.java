@@ -338,7 +338,7 @@ final class StoreOnDisk implements AutoCloseable {
                                         .isInstanceOf(Failure.PartitionFailed.class));
         assertThatThrownBy(() -> payloads(partitionId))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("out of service");
+                .hasMessageContaining("offline");
     }
 
     /**

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a store does when a process that cannot see this one has taken its directory. */
 class TakenStoreTest {
-    private static final String REASON = "another process has taken ";
+    private static final String REASON = "another process has locked ";
 
     @TempDir private Path directory;
     private Path data;

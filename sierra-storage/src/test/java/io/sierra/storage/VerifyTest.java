@@ -253,7 +253,7 @@ final class VerifyTest {
         }
 
         assertThat(theOnly(verify(), Kind.INDEX).problem())
-                .contains("0000000000-0000000003", "not those of the frames in segment 0");
+                .contains("0000000000-0000000003", "do not match the frames in segment 0");
     }
 
     @Test

@@ -148,8 +148,8 @@ final class DamageScenarios {
     private void isTornTail(String what, Damage damage) throws IOException, InterruptedException {
         startWith(what, damage);
         store.check(true);
-        requireRecovery("cut an unfinished write at offset");
-        Violation.unless(store.server().logLine("cut an unfinished write") != null, "not logged");
+        requireRecovery("truncated an incomplete write at offset");
+        Violation.unless(store.server().logLine("truncated an incomplete write") != null, "not logged");
         end(what);
     }
 
@@ -159,8 +159,8 @@ final class DamageScenarios {
         Set<Integer> failed = requireFailedPartitions(what);
         store.check(true, failed);
         boolean isLogged =
-                store.server().logLine("damaged") != null
-                        || store.server().logLine("are out of service") != null;
+                store.server().logLine("corrupt") != null
+                        || store.server().logLine("are offline") != null;
         Violation.unless(isLogged, "%s is not logged", what);
         store.kill();
         store.start();

@@ -87,7 +87,7 @@ final class DiskScenarios {
         store.stopLoad();
         store.check(false);
         Violation.unless(
-                store.server().logLine("appends are refused") != null,
+                store.server().logLine("appends are rejected") != null,
                 "the log does not say that the disk is full");
         Violation.unless(
                 store.info("persistence", "aof_last_write_status").equals("err"),
@@ -105,7 +105,7 @@ final class DiskScenarios {
         String status = store.info("persistence", "aof_last_write_status");
         Violation.unless(status.equals("ok"), "INFO says %s though there is room", status);
         Violation.unless(
-                store.server().logLine("there is room again") != null,
+                store.server().logLine("disk space is available again") != null,
                 "the log does not say that appends resume");
     }
 

@@ -156,8 +156,8 @@ class ClientConnectionsTest {
             assertThat(subscription.state()).hasToString("State[status=ENDED, reason=closed]");
         }
         assertThat(log).hasSize(2);
-        assertThat(log.getFirst()).startsWith("WARNING no node answers");
-        assertThat(log.getLast()).startsWith("INFO the store answers again");
+        assertThat(log.getFirst()).startsWith("WARNING no node is reachable");
+        assertThat(log.getLast()).startsWith("INFO reconnected to the store");
     }
 
     @Test
@@ -169,7 +169,7 @@ class ClientConnectionsTest {
             assertThatThrownBy(subscription::join).isInstanceOf(UnreadableEventException.class);
             assertThat(subscription.state().status()).isEqualTo(Status.ENDED);
             assertThat(subscription.state().reason()).contains("event 0 of stream order-2");
-            assertThat(log).containsExactly("SEVERE the subscription to streams order-* has ended");
+            assertThat(log).containsExactly("SEVERE the subscription to streams order-* has stopped because of an error");
         }
     }
 

@@ -84,11 +84,11 @@ class ClientFaultsTest {
                                 .connect())
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining("127.0.0.1:" + port + ": Connection refused")
-                .hasMessageContaining("not-there.invalid:9090: no such host")
+                .hasMessageContaining("not-there.invalid:9090: unknown host")
                 .hasNoCause();
         for (String bad : List.of("", "db1:", "db1:x", "db1:0", ":9090", "db1:99999")) {
             assertThatThrownBy(() -> SierraClient.builder().nodes(bad))
-                    .hasMessage("'" + bad + "' is not an address like db1:9090");
+                    .hasMessage("'" + bad + "' is not a valid address: expected host:port, such as db1:9090");
         }
         assertThatThrownBy(() -> SierraClient.builder().tls(Path.of("not-there.crt")))
                 .hasMessageContaining("cannot read certificates");
@@ -102,7 +102,7 @@ class ClientFaultsTest {
                     SierraClient.builder().nodes("127.0.0.1:" + guarded.address().getPort());
             assertThatThrownBy(builder::connect)
                     .isInstanceOf(RefusedException.class)
-                    .hasMessageStartingWith("NOAUTH the server needs a password: login(");
+                    .hasMessageStartingWith("NOAUTH the server requires a password: call login(");
             assertThatThrownBy(() -> builder.login("default", "größe").connect())
                     .isInstanceOfSatisfying(
                             RefusedException.class,

@@ -172,9 +172,9 @@ class ClientTest {
                         orders.transaction()
                                 .append(order, ExpectedVersion.any(), PLACED)
                                 .append("other", ExpectedVersion.any(), PLACED))
-                .hasMessageContaining("no common tag");
+                .hasMessageContaining("must share a tag");
         assertThatThrownBy(() -> orders.transaction().commit())
-                .hasMessage("there is no event to append");
+                .hasMessage("the transaction has no events to append");
     }
 
     @Test

@@ -90,7 +90,7 @@ class ClientTlsTest {
             assertThatThrownBy(() -> builder.tls(stranger.certificate()).connect())
                     .isInstanceOf(RefusedException.class)
                     .hasMessage(
-                            "TLS refused: nobody who is trusted vouches for its certificate"
+                            "TLS handshake failed: the server's certificate is not signed by a trusted authority"
                                     + " (tls(…)) (127.0.0.1:"
                                     + port
                                     + ")");
@@ -100,7 +100,7 @@ class ClientTlsTest {
                                     .patience(Duration.ofMillis(300))
                                     .connect())
                     .isInstanceOf(UnavailableException.class)
-                    .hasMessageContaining("if clients come by TLS there: tls()");
+                    .hasMessageContaining("if the server requires TLS, call tls()");
         }
     }
 }

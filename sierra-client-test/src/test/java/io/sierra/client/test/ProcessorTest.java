@@ -208,7 +208,7 @@ class ProcessorTest {
         }
         assertThatThrownBy(() -> totals.share(3, 3)).hasMessageContaining("3 of 3");
         assertThatThrownBy(() -> totals.shareBy(database).forEach(Path.of("here"), event -> {}))
-                .hasMessageContaining("need positions in a database");
+                .hasMessageContaining("must store their checkpoints in a database");
     }
 
     @Test
@@ -257,7 +257,7 @@ class ProcessorTest {
                                 .intoSql(database, ProcessorTest::count)) {
             assertThatThrownBy(subscription::join)
                     .hasMessageContaining("größe-1 has handled")
-                    .hasMessageContaining("which has 0");
+                    .hasMessageContaining("the partition has only 0");
         }
     }
 

@@ -89,8 +89,7 @@ class ReleaseTest {
         assertThatThrownBy(() -> oldProgram.read("{a}1").stream().toList())
                 .isInstanceOf(UnreadableEventException.class)
                 .hasMessage(
-                        "event 1 of stream {a}1 is a OrderPlaced of version 2, and this program"
-                                + " knows version 1");
+                        "event 1 of stream {a}1 is a OrderPlaced of version 2, but this application supports only versions up to 1");
 
         DataSource database = TestDatabases.openH2();
         List<Object> handled = new CopyOnWriteArrayList<>();
@@ -244,11 +243,11 @@ class ReleaseTest {
         assertThatThrownBy(() -> client.store(types))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(
-                        "PatientNamed is at version 3, and nothing changes version 1 into 2");
+                        "PatientNamed is at version 3, but has no upcaster from version 1 to 2");
         EventTypes<Named> half =
                 types.upcast("PatientNamed", 1, json -> json.put("first", json.remove("name")));
         assertThatThrownBy(() -> half.storedAndRead(new Named.Now("Ada", "Lovelace")))
-                .hasMessageContaining("nothing changes version 2 into 3");
+                .hasMessageContaining("has no upcaster from version 2 to 3");
 
         program(OldNamed.class).append("p-1", ExpectedVersion.empty(), new OldNamed.Then("Ada"));
         assertThat(client.store(half.unchanged("PatientRegistered", 2)).read("p-1"))
@@ -352,10 +351,10 @@ class ReleaseTest {
                 .as("an event of a class that was stored before")
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(
-                        "OrderPaid is not stored, because it could not be read again: means: ");
+                        "OrderPaid was not stored because it cannot be deserialized: means: ");
         Event sent = new Event.Sent(List.of(new Parcel("1", ""), new Parcel("2", "Main Street")));
         assertThatThrownBy(() -> orders.append("b", ExpectedVersion.any(), sent))
-                .hasMessageEndingWith("it loses its field parcels.street");
+                .hasMessageEndingWith("deserialization loses the field parcels.street");
         assertThat(orders.read("b")).hasSize(1);
     }
 }

@@ -48,7 +48,7 @@ class ScenarioTest {
         assertThatThrownBy(() -> EventTypes.of(Alike.class, codec))
                 .hasMessageContaining("both have the event name A");
         assertThatThrownBy(() -> EventTypes.of(Runnable.class, codec))
-                .hasMessageContaining("is not sealed");
+                .hasMessageContaining("must be sealed");
         assertThatThrownBy(() -> Orders.TYPES.upcast("OrderPlaced", 2, _ -> {}))
                 .hasMessageContaining("is at version 2");
     }

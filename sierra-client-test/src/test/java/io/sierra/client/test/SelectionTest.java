@@ -216,7 +216,7 @@ class SelectionTest {
                 "a", ExpectedVersion.any(), Collections.<New>nCopies(1001, new New.Changed()));
         runUntil(oldRelease, append("a", new New.Placed()));
         assertThatThrownBy(start(newRelease.missedEvents(MissedEvents.HANDLE))::join)
-                .hasMessageContaining("more than 1000");
+                .hasMessageContaining("More than 1000");
     }
 
     @Test
@@ -251,7 +251,7 @@ class SelectionTest {
         isHandling.await();
         start(newRelease.share(999, 1000)); // without a partition
         isRegistered.countDown();
-        await(() -> old.state().reason().contains("knows event 1 of stream a"));
+        await(() -> old.state().reason().contains("can handle event 1 of stream a"));
         stop(old);
         runUntil(newRelease, last);
         assertThat(handled()).containsExactlyInAnyOrder("a@0", "a@1", "a@2");
@@ -267,7 +267,7 @@ class SelectionTest {
                         .mapToObj(i -> append("order-" + i, new New.Changed(), new New.Placed()))
                         .toList();
         stored.forEach(last -> awaitPast(old, last));
-        await(() -> old.state().reason().equals("the end of a release that knows more"));
+        await(() -> old.state().reason().equals("another release of the application that handles more event types or versions is running"));
         assertThat(handled()).hasSize(101).doesNotHaveDuplicates();
 
         stop(next);

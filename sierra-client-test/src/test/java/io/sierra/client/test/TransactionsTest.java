@@ -56,7 +56,7 @@ class TransactionsTest {
                 };
         assertThatIllegalStateException()
                 .isThrownBy(() -> processor.intoSql(none, (_, _) -> {}))
-                .withMessageContaining("in a transaction");
+                .withMessageContaining("with an open transaction");
     }
 
     @Test

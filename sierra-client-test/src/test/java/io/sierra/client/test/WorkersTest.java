@@ -342,9 +342,9 @@ class WorkersTest {
     @Test
     void badSettings_andMissingRights_areRefused() {
         assertThatThrownBy(() -> orders.workers(GROUP).forEach(_ -> {}))
-                .hasMessageContaining("need a stream");
+                .hasMessageContaining("has no stream");
         assertThatThrownBy(() -> workers.maxDeliveries(0))
-                .hasMessage("maxDeliveries is 1 or more, not 0");
+                .hasMessage("maxDeliveries must be at least 1, but got 0");
 
         client.command("ACL", "SETUSER", "default", "-xreadgroup").join();
 

@@ -122,7 +122,7 @@ final class FeatureAgreementTest {
     }
 
     private static Failure refusal(String until) {
-        return new Failure.InvalidArgument("nothing can be erased until " + until);
+        return new Failure.InvalidArgument("events cannot be erased until " + until);
     }
 
     @Test
@@ -164,7 +164,7 @@ final class FeatureAgreementTest {
 
     @Test
     void firstRecord_whileANodeIsDownOrWasNeverHeard_isRefused() {
-        Failure refusal = refusal("node 2, which is down, has confirmed that it can read that");
+        Failure refusal = refusal("node 2, which is down, has confirmed that it supports this feature");
         hear(1, NEW, LACKS);
         assertThat(attempt()).isEqualTo(refusal);
 
@@ -181,7 +181,7 @@ final class FeatureAgreementTest {
         silent.add(2);
         assertThat(attempt()).isEqualTo(WAITS);
         nowNanos += PATIENCE.toNanos() + 1;
-        assertThat(attempt()).isEqualTo(refusal("node 2 has confirmed that it can read that"));
+        assertThat(attempt()).isEqualTo(refusal("node 2 has confirmed that it supports this feature"));
 
         silent.clear();
         look();
@@ -196,7 +196,7 @@ final class FeatureAgreementTest {
         assertThat(store.features()).contains(ERASURES);
         assertThat(attempt()).isEqualTo(WAITS);
         nowNanos += PATIENCE.toNanos() + 1;
-        assertThat(attempt()).isEqualTo(refusal("node 2 has confirmed that it can read that"));
+        assertThat(attempt()).isEqualTo(refusal("node 2 has confirmed that it supports this feature"));
 
         start();
         hear(2, BEFORE_FEATURES, Hello.Knowledge.UNTOLD);

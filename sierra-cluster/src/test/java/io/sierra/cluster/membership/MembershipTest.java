@@ -107,8 +107,7 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(9, 8))))
                 .isEqualTo(
-                        "version 9.9 speaks protocols 8 to 9 and this node protocols 1 to 7:"
-                                + " upgrade by a version between them");
+                        "version 9.9 uses protocols 8 to 9, but this node uses protocols 1 to 7: upgrade to an intermediate version first");
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(membership.onHello(1, 2, with(Resize.NONE, new Protocol(9, 2)))).isNull();
@@ -140,7 +139,7 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         var newer = new Hello.Knowledge(Set.of(REPLICAS, TAGS, "x"), Set.of(REPLICAS, "x"));
         assertThat(membership.onHello(1, 1, with(CLUSTER, newer)))
-                .contains("does not know, x: upgrade this node");
+                .contains("does not support (x): upgrade this node");
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(membership.onHello(1, 2, with(CLUSTER, Hello.Knowledge.UNTOLD))).isNull();
@@ -149,8 +148,7 @@ final class MembershipTest {
         assertThat(membership.isMember(1)).isFalse();
         assertThat(membership.onHello(1, 3, with(CLUSTER, Hello.Knowledge.UNTOLD)))
                 .isEqualTo(
-                        "version 9.9 does not know features of this node's store, tags: upgrade"
-                                + " it");
+                        "version 9.9 does not support features that this node's store uses (tags): upgrade that node");
     }
 
     /** An old node cannot read another's features, only which protocols it speaks. */
@@ -195,11 +193,10 @@ final class MembershipTest {
     void onHello_ofNodeWithAnotherLayout_namesTheSettings() {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, of(null, true, new Hello.Layout(32, 2 << 20))))
-                .startsWith("its segment.size_bytes is 2097152 and not 1048576: an empty node");
+                .startsWith("its segment.size_bytes is 2097152 instead of 1048576: remove the setting");
         assertThat(membership.onHello(2, 1, of(null, true, new Hello.Layout(64, 2 << 20))))
                 .startsWith(
-                        "its partition.count is 64 and not 32 and its segment.size_bytes is 2097152"
-                                + " and not 1048576: ");
+                        "its partition.count is 64 instead of 32 and its segment.size_bytes is 2097152 instead of 1048576: ");
         assertThat(membership.refusalOf(1)).startsWith("its segment.size_bytes");
         assertThat(membership.layoutToTake()).isNull();
     }

@@ -86,7 +86,7 @@ final class FormerReplicasTest {
             FormerReplicas copies = new FormerReplicas(own, nodes.getFirst());
             assertThatThrownBy(() -> copies.followErasures(0, 3))
                     .as("files that older releases would misread")
-                    .hasMessageContaining("has not heard");
+                    .hasMessageContaining("has not received");
             own.addFeature(Features.ERASURES);
             copies.followErasures();
 

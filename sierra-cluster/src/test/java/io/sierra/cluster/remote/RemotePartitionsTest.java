@@ -401,6 +401,6 @@ final class RemotePartitionsTest {
         assertThatThrownBy(() ->
                         reader().streamVersion(STREAM, STREAM.defaultPartitionKey(), EVENTS + 1))
                 .isInstanceOf(PartitionUnreachableException.class)
-                .hasMessageContaining("not complete");
+                .hasMessageContaining("has not caught up");
     }
 }

@@ -195,7 +195,7 @@ final class ReplicaAgentTest {
         assertThat(agent.stallOf(bucket, TimeUnit.SECONDS.toNanos(10))).isNull();
         now += TimeUnit.SECONDS.toNanos(12);
         assertThat(agent.stallOf(bucket, TimeUnit.SECONDS.toNanos(10)))
-                .isEqualTo("the disk has not answered for 12 s");
+                .isEqualTo("the disk has not responded for 12 s");
     }
 
     /** No appends arrive that would notice it. */

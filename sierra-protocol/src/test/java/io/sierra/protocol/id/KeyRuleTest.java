@@ -26,7 +26,7 @@ final class KeyRuleTest {
         assertThat(KeyRule.TAG.problemWith(stream, ofTag)).isNull();
         assertThat(KeyRule.TAG.problemWith(stream, stream.defaultPartitionKey()))
                 .isEqualTo(
-                        "partition key of stream %s must be %s, which is that of the tag in its name, but got %s; it need not be named"
+                        "partition key of stream %s must be %s, the key of its tag, but got %s; omit the partition key"
                                 .formatted(name, key, stream.defaultPartitionKey()));
         assertThat(KeyRule.UNKNOWN.isKnownFor(stream)).isFalse();
 

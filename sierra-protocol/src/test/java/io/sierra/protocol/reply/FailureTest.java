@@ -11,8 +11,8 @@ final class FailureTest {
         assertThat(new Failure.DiskFull(34_193_408))
                 .hasToString("disk full, 34193408 bytes are left");
         assertThat(new Failure.AllocationFailed(0, "quota"))
-                .hasToString("it gets no room on the disk: quota");
+                .hasToString("cannot allocate disk space: quota");
         assertThat(new Failure.IndexingFailed(0, "broken"))
-                .hasToString("it cannot write its indexes: broken");
+                .hasToString("cannot write indexes: broken");
     }
 }

@@ -102,10 +102,10 @@ final class AdminListenerTest {
         node.join(cluster.status());
         assertThat(get("/health/ready")).startsWith("HTTP/1.1 200 ");
 
-        node.stallFor("bucket 0 gets no new events: disk full");
+        node.stallFor("bucket 0 cannot store new events: disk full");
         assertThat(get("/health/ready"))
                 .startsWith("HTTP/1.1 503 ")
-                .endsWith("\r\n\r\nbucket 0 gets no new events: disk full\n");
+                .endsWith("\r\n\r\nbucket 0 cannot store new events: disk full\n");
         node.stallFor("");
 
         cluster.down = Set.of(1, 2);

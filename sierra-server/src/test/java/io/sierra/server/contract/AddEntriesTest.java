@@ -46,7 +46,7 @@ class AddEntriesTest extends ServedTest<RealServer> {
             XADD s IDMPAUTO p * a b | ERR IDMPAUTO would drop every later entry with the same contents, because IDMP has no window here: use IDMP <producer> <id>
             XADD s * name E payload p metadata m event_id 7 | INVALIDARG unexpected string: expected UUID after the field event_id
             XADD s IDMP p 1 * name E payload p metadata m event_id 7 | INVALIDARG IDMP and the field event_id both give the id of the event: leave IDMP out
-            XADD $erased * a b | INVALIDARG stream $erased is the server's own: use EERASE
+            XADD $erased * a b | INVALIDARG stream $erased is a system stream: use EERASE
             XSETID s 1-0 | ERR versions count by themselves
             XCFGSET s IDMP-DURATION 1 | ERR IDMP has no window here
             EVAL x 0 | ERR there are no scripts

@@ -100,8 +100,7 @@ class EraseTest extends ServedTest<RealServer> {
         "EERASE $erased - +, -INVALIDARG stream $erased is the server's own",
         "EERASE 客户-1, -INVALIDARG unexpected end of input: expected first version (- or number)",
         "EAPPEND $erased StreamErased {} PARTITION_KEY 65726173-6564-8000-8000-000000000000, "
-                + "-INVALIDARG partition key 65726173-6564-8000-8000-000000000000 is that of"
-                + " orders to erase events: use EERASE"
+                + "-INVALIDARG partition key 65726173-6564-8000-8000-000000000000 is reserved for tombstones: use EERASE"
     })
     void edges(String command, String reply) throws IOException {
         assertThat(

@@ -122,7 +122,7 @@ class HashTagTest extends ServedTest<RealServer> {
         client.call("HELLO", "3");
         assertThat(call(command.replace("<key>", OTHER_KEY), "{order-1}:payment"))
                 .startsWith("-INVALIDARG ")
-                .contains("must be " + KEY + ", which is that of the tag in its name, but got ");
+                .contains("must be " + KEY + ", the key of its tag, but got ");
         assertThat(call(command.replace("<key>", KEY), "{order-1}:payment")).doesNotStartWith("-");
         assertThat(call(command.replace("<key>", OTHER_KEY), "order-1")).doesNotStartWith("-");
     }

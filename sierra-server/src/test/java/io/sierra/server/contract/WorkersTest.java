@@ -287,10 +287,9 @@ final class WorkersTest {
 
     @Test
     void logOfGroups_isTheServersOwn() throws IOException {
-        for (String command :
-                List.of(
-                        "EAPPEND $pending-@ Requests",
-                        "EERASE $pending-@ - +",
+        assertThat(call("EAPPEND $pending-@ Requests"))
+                .startsWith("-INVALIDARG stream $pending-@ is a system stream");
+        for (String command : List.of("EERASE $pending-@ - +",
                         "ETRIM $pending-@ KEEP 0")) {
             assertThat(call(command))
                     .startsWith("-INVALIDARG stream $pending-@ is the server's own");

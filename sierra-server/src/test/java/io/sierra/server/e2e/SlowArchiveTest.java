@@ -229,6 +229,6 @@ final class SlowArchiveTest {
     void append_fails_ifTheArchiveNeverAnswers() throws IOException {
         assertThat(retryArchivedAppend().readFrame())
                 .startsWith("-READERR")
-                .contains("the archive has not answered");
+                .contains("cold storage has not responded");
     }
 }

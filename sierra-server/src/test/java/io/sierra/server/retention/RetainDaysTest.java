@@ -166,7 +166,7 @@ class RetainDaysTest extends OneNodeTest {
         restart();
         awaitDoubt();
         assertThat(agedEnd(3)).isZero();
-        assertThat(calls.error(yesterdays)).contains("set the clock first");
+        assertThat(calls.error(yesterdays)).contains("correct the clock first");
         assertThat(calls.first("t-1")).isZero();
 
         calls.ok(confirmation());

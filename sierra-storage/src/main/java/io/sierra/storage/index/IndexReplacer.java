@@ -92,7 +92,7 @@ final class IndexReplacer {
             int segment = bad.file().firstSegment();
             boolean isRenewed = bad.file().isOfOneSegment() && renewed.contains(segment);
             if (table.isEmpty() && !isRenewed) return false;
-            log.warn("rebuilding: {}", bad.getMessage());
+            log.warn("rebuilding an index: {}", bad.getMessage());
             if (table.isPresent()) replace(table.get());
             else rebuild(segment).discard(); // beside a run
             return true;

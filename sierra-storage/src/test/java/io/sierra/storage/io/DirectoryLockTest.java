@@ -101,7 +101,7 @@ class DirectoryLockTest {
                     .isThrownBy(() -> type.getMethod("lock").invoke(second))
                     .havingCause()
                     .isInstanceOf(IOException.class)
-                    .withMessageEndingWith(OWN_PID + ": this process has it open already");
+                    .withMessageEndingWith(OWN_PID + ": this process has already opened it");
             assertThat(lockInOtherProcess()).endsWith("is in use by process " + OWN_PID);
         }
     }
@@ -152,7 +152,7 @@ class DirectoryLockTest {
             }
             assertThatIOException()
                     .isThrownBy(device::requireLock)
-                    .withMessageStartingWith("another process has taken " + directory.toRealPath());
+                    .withMessageStartingWith("another process has locked " + directory.toRealPath());
         }
     }
 

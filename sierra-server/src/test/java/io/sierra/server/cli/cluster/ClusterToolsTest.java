@@ -115,7 +115,7 @@ final class ClusterToolsTest {
                             "there are to be 2 nodes: stop node 2 when `sierradb cluster status`"
                                     + " says that it can be stopped\n");
             assertThat(CommandRun.of(home, "cluster", "resize", "1", address[0], address[1]))
-                    .isEqualTo(new CommandRun(1, "", "sierradb: N must be 2 to 1024 and not 1\n"));
+                    .isEqualTo(new CommandRun(1, "", "sierradb: N must be between 2 and 1024, but got 1\n"));
             assertThat(CommandRun.of(home, "cluster", "resize", "x").err()).contains("(N)");
         }
     }
@@ -244,7 +244,7 @@ final class ClusterToolsTest {
             String report = run("cluster", "recover", "--dir", survivor, "--yes").out();
             assertThat(report).contains("node 1 has", "goes on alone");
             assertThat(CommandRun.of(home, "cluster", "recover", "--dir", survivor).err())
-                    .contains("is not the data of a node of a cluster");
+                    .contains("is not the data directory of a cluster node");
 
             cluster.startAll();
             for (int node = 0; node < 3; node++) {

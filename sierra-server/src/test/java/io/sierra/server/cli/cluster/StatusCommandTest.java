@@ -178,7 +178,7 @@ final class StatusCommandTest {
                 .contains(
                         "\n"
                                 + "node 1, 2 has version 1.2.3 (protocol 2) and node 0 has 1.2.3"
-                                + " (protocol 4): until the end of the upgrade do without stream"
+                                + " (protocol 4): unavailable until all nodes are upgraded: stream"
                                 + " ids of more than 64 bytes, ECHECK, EERASE, EERASED\n");
     }
 

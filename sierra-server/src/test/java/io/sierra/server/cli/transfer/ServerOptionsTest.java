@@ -101,7 +101,7 @@ final class ServerOptionsTest {
     void whatIsWrong_isSaid() {
         String trusted = identity.certificate().toString();
         assertThat(whyNot()).contains("--tls");
-        assertThat(whyNot("--tls")).contains("nobody who is trusted vouches", "--cacert");
+        assertThat(whyNot("--tls")).contains("not signed by a trusted authority", "--cacert");
         assertThat(whyNot("--cacert", trusted)).contains("certificate");
         assertThat(whyNot("--cacert", home.resolve("none").toString()))
                 .contains("--cacert = " + home.resolve("none") + ": there is no such file");
