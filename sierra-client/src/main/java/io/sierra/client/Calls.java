@@ -351,7 +351,8 @@ final class Calls implements AutoCloseable {
             return new IdConflictException(refusal);
         }
         return call.mayHaveStored()
-                ? new OutcomeUnknownException("the first attempt got no reply, and the retry was rejected: " + refusal)
+                ? new OutcomeUnknownException(
+                        "the first attempt got no reply, and the retry was rejected: " + refusal)
                 : new RefusedException(refusal);
     }
 
@@ -470,7 +471,8 @@ final class Calls implements AutoCloseable {
                                         && session.isIdle())
                         .toList();
         sessions.removeAll(left);
-        left.forEach(session -> session.close(new IOException("the client switched to another node")));
+        left.forEach(
+                session -> session.close(new IOException("the client switched to another node")));
     }
 
     /** Asks a node for a sign of life: a new connection, which only a frozen one refuses. */

@@ -78,7 +78,8 @@ public final class CommandHandler<C, S, E> {
     /** Sets how often to decide if others write to the stream; 5 by default. */
     public CommandHandler<C, S, E> attempts(int newAttempts) {
         if (newAttempts < 1) {
-            throw new IllegalArgumentException("attempts must be at least 1, but got " + newAttempts);
+            throw new IllegalArgumentException(
+                    "attempts must be at least 1, but got " + newAttempts);
         }
         return new CommandHandler<>(events, calls, decider, newAttempts, snapshots);
     }
@@ -237,11 +238,14 @@ public final class CommandHandler<C, S, E> {
         try {
             before = carriedOut(stream, id, current(stream, known));
         } catch (UnavailableException e) {
-            throw new OutcomeUnknownException("the events of the command were stored, but reading them back failed: " + e.getMessage());
+            throw new OutcomeUnknownException(
+                    "the events of the command were stored, but reading them back failed: "
+                            + e.getMessage());
         }
         if (before == null) {
             throw conflict == null
-                    ? new OutcomeUnknownException("the events of the command were stored, but cannot be read back yet")
+                    ? new OutcomeUnknownException(
+                            "the events of the command were stored, but cannot be read back yet")
                     : conflict;
         }
         return before;

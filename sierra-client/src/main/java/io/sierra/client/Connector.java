@@ -154,7 +154,8 @@ record Connector(
             String hint =
                     tls == null
                             ? "if the server requires TLS, call tls() on the builder"
-                            : "if the server requires a client certificate, supply one with tls(SSLContext)";
+                            : "if the server requires a client certificate, supply one with"
+                                    + " tls(SSLContext)";
             throw new IOException(e.getMessage() + " (" + hint + ")", e);
         }
     }
@@ -169,7 +170,8 @@ record Connector(
         if (hello instanceof RespValue.Failed refusal) {
             if (refusal.code().equals("NOAUTH")) { // the server's words, those of Redis, name HELLO
                 throw new LoginRefusedException(
-                        "NOAUTH the server requires a password: call login(user, password) on the builder");
+                        "NOAUTH the server requires a password: call login(user, password) on the"
+                                + " builder");
             }
             throw FINAL.contains(refusal.code())
                     ? new LoginRefusedException(refusal.message())

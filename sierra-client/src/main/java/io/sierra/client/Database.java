@@ -199,7 +199,8 @@ final class Database {
             try {
                 if (hasBegun || connection.getAutoCommit()) {
                     throw new IllegalStateException(
-                            "Transactions.run must run its callback exactly once, on a connection with an open transaction");
+                            "Transactions.run must run its callback exactly once, on a connection"
+                                    + " with an open transaction");
                 }
                 hasBegun = true;
                 result = runLimited(connection, afterEnd);
@@ -227,7 +228,8 @@ final class Database {
                 throw failure;
             }
             if (result == null) {
-                throw new IllegalStateException("Transactions.run returned without running its callback");
+                throw new IllegalStateException(
+                        "Transactions.run returned without running its callback");
             }
             return result;
         }

@@ -72,7 +72,8 @@ enum Dialect {
             default ->
                     throw new IllegalStateException(
                             product
-                                    + " is not supported: processors store checkpoints in PostgreSQL, MySQL, MariaDB or H2");
+                                    + " is not supported: processors store checkpoints in"
+                                    + " PostgreSQL, MySQL, MariaDB or H2");
         };
     }
 

@@ -63,7 +63,8 @@ final class EventClasses<E> extends EventTypes<E> {
         if (name == null) {
             throw new IllegalArgumentException(
                     type.isInterface()
-                            ? type.getName() + " must be sealed so that its event classes can be found"
+                            ? type.getName()
+                                    + " must be sealed so that its event classes can be found"
                             : type.getName() + " has no @EventName");
         }
         add(name.value(), type, classes);

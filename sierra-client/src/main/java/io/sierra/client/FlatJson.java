@@ -79,7 +79,8 @@ final class FlatJson {
 
     private void expect(char expected) {
         if (next() != expected) {
-            throw new IllegalArgumentException("invalid JSON: expected " + expected + " at position " + position);
+            throw new IllegalArgumentException(
+                    "invalid JSON: expected " + expected + " at position " + position);
         }
         position++;
     }

@@ -131,7 +131,8 @@ public final class Following<E> {
     public Subscription start(Consumer<Recorded<E>> handler) {
         if (scope.stream() != null && !start.equals(Positions.START)) {
             throw new IllegalArgumentException(
-                    "a stream subscription cannot start from partition positions: resume it at the version of the last event plus 1");
+                    "a stream subscription cannot start from partition positions: resume it at the"
+                            + " version of the last event plus 1");
         }
         Positions positions = start.isLatest() ? Calls.await(client.ends()) : start;
         Scope followed = scope;

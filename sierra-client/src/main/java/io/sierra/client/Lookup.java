@@ -125,7 +125,8 @@ final class Lookup {
                 return CompletableFuture.completedFuture(true);
             }
             if (System.nanoTime() - since > patienceNanos) {
-                throw new UnavailableException("timed out waiting for a node to return event " + id);
+                throw new UnavailableException(
+                        "timed out waiting for a node to return event " + id);
             }
             long longer = Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS);
             return CompletableFuture.supplyAsync(

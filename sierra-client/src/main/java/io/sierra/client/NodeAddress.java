@@ -18,7 +18,8 @@ record NodeAddress(String host, int port) {
         } catch (NumberFormatException e) {
             // The exception below explains it.
         }
-        throw new IllegalArgumentException("'" + text + "' is not a valid address: expected host:port, such as db1:9090");
+        throw new IllegalArgumentException(
+                "'" + text + "' is not a valid address: expected host:port, such as db1:9090");
     }
 
     private static int endOfHost(String text) {

@@ -105,7 +105,8 @@ public final class Processor<E> {
     public Processor<E> only(Class<? extends E> type) {
         Map<String, Integer> selected = new HashMap<>(types.versionsByName());
         if (selected.keySet().retainAll(types.namesOf(type)) && selected.isEmpty()) {
-            throw new IllegalArgumentException(type.getName() + " matches none of the event classes of this processor");
+            throw new IllegalArgumentException(
+                    type.getName() + " matches none of the event classes of this processor");
         }
         return with(copy -> copy.versions = selected);
     }
@@ -174,7 +175,8 @@ public final class Processor<E> {
                 && level != Connection.TRANSACTION_REPEATABLE_READ
                 && level != Connection.TRANSACTION_SERIALIZABLE) {
             throw new IllegalArgumentException(
-                    "the isolation level must be Connection.TRANSACTION_READ_COMMITTED or higher, but got "
+                    "the isolation level must be Connection.TRANSACTION_READ_COMMITTED or higher,"
+                            + " but got "
                             + level);
         }
         return with(copy -> copy.isolation = level);
@@ -237,7 +239,8 @@ public final class Processor<E> {
     public Subscription forEach(Path positions, EventHandler<E> handler) {
         if (leases != null) {
             throw new IllegalArgumentException(
-                    "multiple instances of a processor must store their checkpoints in a database, not in "
+                    "multiple instances of a processor must store their checkpoints in a database,"
+                            + " not in "
                             + positions);
         }
         return forEach(new FileStore(positions, name), handler);

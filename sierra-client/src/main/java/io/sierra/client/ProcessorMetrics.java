@@ -68,7 +68,8 @@ public final class ProcessorMetrics implements MeterBinder {
                         processor,
                         running -> running.state().status() == Subscription.Status.RUNNING ? 1 : 0)
                 .description(
-                        "1 if the processor is handling or waiting for events, 0 if it is blocked or stopped")
+                        "1 if the processor is handling or waiting for events, 0 if it is blocked"
+                                + " or stopped")
                 .tags(tags)
                 .register(registry);
     }

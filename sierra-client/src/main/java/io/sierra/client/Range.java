@@ -21,7 +21,8 @@ record Range(@Nullable String stream, @Nullable PartitionKey key, int partition)
 
     static Range ofPartition(int partition) {
         if (partition < 0) {
-            throw new IllegalArgumentException("partition must not be negative, but got " + partition);
+            throw new IllegalArgumentException(
+                    "partition must not be negative, but got " + partition);
         }
         return new Range(/* stream= */ null, /* key= */ null, partition);
     }
@@ -29,7 +30,10 @@ record Range(@Nullable String stream, @Nullable PartitionKey key, int partition)
     static Range ofTag(String tag) {
         if (tag.isEmpty() || tag.contains("{") || tag.contains("}")) {
             throw new IllegalArgumentException(
-                    "invalid tag \"" + tag + "\": pass only the text between the braces, such as shop for {shop}:order-17");
+                    "invalid tag \""
+                            + tag
+                            + "\": pass only the text between the braces, such as shop for"
+                            + " {shop}:order-17");
         }
         return new Range(/* stream= */ null, Append.keyOf("{" + tag + "}"), /* partition= */ -1);
     }

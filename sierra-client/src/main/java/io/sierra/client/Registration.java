@@ -52,7 +52,8 @@ final class Registration {
                     && !settledPositions().isEmpty()) {
                 LOG.log(
                         Level.INFO,
-                        "{0} has checkpoints but no recorded event selection; assuming that they apply to {1}",
+                        "{0} has checkpoints but no recorded event selection; assuming that they"
+                                + " apply to {1}",
                         processor,
                         mine);
             }
@@ -102,7 +103,8 @@ final class Registration {
 
     private String advice() {
         return choice == MissedEvents.FAIL
-                ? "Increase the version of the processor to replay all events, or choose missedEvents(HANDLE) or missedEvents(SKIP)"
+                ? "Increase the version of the processor to replay all events, or choose"
+                        + " missedEvents(HANDLE) or missedEvents(SKIP)"
                 : "More than %d events were missed, too many to handle late: increase the version of the processor to replay all events"
                         .formatted(MAX_MISSED);
     }

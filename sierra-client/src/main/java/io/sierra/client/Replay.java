@@ -48,7 +48,8 @@ record Replay<S, E>(
                 return read;
             } else if (System.nanoTime() - since > calls.patienceNanos()) {
                 throw new UnavailableException(
-                        "timed out waiting for a node to return version %d of stream %s".formatted(wanted, stream));
+                        "timed out waiting for a node to return version %d of stream %s"
+                                .formatted(wanted, stream));
             } else {
                 pause(pause);
                 attempt = new Attempt(read, life);

@@ -224,7 +224,8 @@ final class RunningProcessor extends Subscription {
         if (present.exceed(registration.mine) && !knowsLess()) {
             LOG.log(
                     Level.INFO,
-                    "{0} is pausing: another release of the application handles more event types or versions and takes over",
+                    "{0} is pausing: another release of the application handles more event types or"
+                            + " versions and takes over",
                     name());
         }
         view = view.withSelections(present);
@@ -359,7 +360,10 @@ final class RunningProcessor extends Subscription {
         }
         if (current == null) {
             return State.waiting(
-                    knowsLess() ? "another release of the application that handles more event types or versions is running" : "partitions");
+                    knowsLess()
+                            ? "another release of the application that handles more event types or"
+                                    + " versions is running"
+                            : "partitions");
         }
         return current.state();
     }

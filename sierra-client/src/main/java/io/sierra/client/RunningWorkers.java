@@ -84,7 +84,10 @@ final class RunningWorkers extends Subscription {
                     .run();
         } catch (RuntimeException | Error e) {
             if (failure.complete(Causes.unchecked(e))) {
-                LOG.log(Level.ERROR, "the workers of " + settings + " have stopped because of an error", e);
+                LOG.log(
+                        Level.ERROR,
+                        "the workers of " + settings + " have stopped because of an error",
+                        e);
             }
         }
         close();

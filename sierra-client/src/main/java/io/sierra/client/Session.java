@@ -51,7 +51,10 @@ final class Session {
     void send(Call<?> call, long patienceNanos) {
         Pipeline chosen = choose(call, /* overtakes= */ false);
         if (chosen == null) {
-            onLost(call, new IOException("the client switched to another node"), /* wasSent= */ false);
+            onLost(
+                    call,
+                    new IOException("the client switched to another node"),
+                    /* wasSent= */ false);
         } else {
             chosen.send(call, patienceNanos);
         }

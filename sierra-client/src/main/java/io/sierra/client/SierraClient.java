@@ -87,7 +87,9 @@ public final class SierraClient implements AutoCloseable {
     public CompletableFuture<RespValue> command(String name, Object... arguments) {
         if (OF_A_CONNECTION.contains(name.toUpperCase(Locale.ROOT))) {
             throw new IllegalArgumentException(
-                    name + " is not allowed: it changes the state of a connection, and this client shares its connections");
+                    name
+                            + " is not allowed: it changes the state of a connection, and this"
+                            + " client shares its connections");
         }
         List<Object> words = new ArrayList<>(List.of(name));
         words.addAll(Arrays.asList(arguments));
@@ -286,7 +288,8 @@ public final class SierraClient implements AutoCloseable {
         /** Sets some or all nodes as {@code host:port}; any node answers everything. */
         public Builder nodes(String... addresses) {
             if (addresses.length == 0) {
-                throw new IllegalArgumentException("nodes() requires at least one address, such as db1:9090");
+                throw new IllegalArgumentException(
+                        "nodes() requires at least one address, such as db1:9090");
             }
             nodes = Arrays.stream(addresses).map(NodeAddress::parse).toList();
             return this;
@@ -323,7 +326,8 @@ public final class SierraClient implements AutoCloseable {
         /** Sets how long a call tries, including new connections; 15 seconds by default. */
         public Builder patience(Duration newPatience) {
             if (newPatience.isNegative() || newPatience.isZero()) {
-                throw new IllegalArgumentException("patience must be positive, but got " + newPatience);
+                throw new IllegalArgumentException(
+                        "patience must be positive, but got " + newPatience);
             }
             patience = newPatience;
             return this;

@@ -114,7 +114,8 @@ final class Snapshots<S> {
         } catch (RuntimeException e) {
             LOG.log(
                     Level.WARNING,
-                    "ignoring an unusable snapshot; if {0} has changed, increase the snapshot version: {1}",
+                    "ignoring an unusable snapshot; if {0} has changed, increase the snapshot"
+                            + " version: {1}",
                     state,
                     e.getMessage());
             return null;

@@ -151,7 +151,8 @@ final class StreamWorker {
             return failure(
                     entry,
                     new IllegalStateException(
-                            "too many deliveries: the workers that received the event crashed or took longer than claimAfter"));
+                            "too many deliveries: the workers that received the event crashed or"
+                                    + " took longer than claimAfter"));
         }
         StoredEvent event = server.read(entry);
         if (event

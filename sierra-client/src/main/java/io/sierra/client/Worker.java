@@ -496,7 +496,10 @@ abstract class Worker<E> {
             if (isTransient(e)) {
                 throw e;
             }
-            LOG.log(Level.ERROR, lanes.name + " failed to retry stream " + stream + ", which remains parked", e);
+            LOG.log(
+                    Level.ERROR,
+                    lanes.name + " failed to retry stream " + stream + ", which remains parked",
+                    e);
             store.transact(changes -> {
                 if (changes.remove(entry)) {
                     changes.park(entry.because(ParkedEvents.reasonOf(e)));

@@ -78,7 +78,8 @@ public final class Workers<E> {
      */
     public Workers<E> maxDeliveries(int count) {
         if (count < 1) {
-            throw new IllegalArgumentException("maxDeliveries must be at least 1, but got " + count);
+            throw new IllegalArgumentException(
+                    "maxDeliveries must be at least 1, but got " + count);
         }
         return with(copy -> copy.maxDeliveries = count);
     }
@@ -89,7 +90,8 @@ public final class Workers<E> {
      */
     public Workers<E> retryAfter(Duration firstPause) {
         if (firstPause.isNegative()) {
-            throw new IllegalArgumentException("retryAfter must not be negative, but got " + firstPause);
+            throw new IllegalArgumentException(
+                    "retryAfter must not be negative, but got " + firstPause);
         }
         return with(copy -> copy.firstPauseMillis = firstPause.toMillis());
     }
@@ -101,7 +103,8 @@ public final class Workers<E> {
      */
     public Workers<E> claimAfter(Duration time) {
         if (time.toMillis() < 1) {
-            throw new IllegalArgumentException("claimAfter must be at least 1 millisecond, but got " + time);
+            throw new IllegalArgumentException(
+                    "claimAfter must be at least 1 millisecond, but got " + time);
         }
         return with(copy -> copy.claimMillis = time.toMillis());
     }
@@ -119,7 +122,9 @@ public final class Workers<E> {
     public Subscription intoStreams(ResultHandler<E> handler) {
         if (settings.stream.isEmpty()) {
             throw new IllegalArgumentException(
-                    "consumer group " + settings.group + " has no stream: set one, for example with stream(\"orders\")");
+                    "consumer group "
+                            + settings.group
+                            + " has no stream: set one, for example with stream(\"orders\")");
         }
         return new RunningWorkers(home, settings, stored -> resultOf(stored, handler)).begin();
     }

@@ -175,7 +175,8 @@ public final class LocalNode implements Node {
             device.close();
             throw new WrongSettingException(
                     device.describe("")
-                            + " belongs to a cluster node: start the server with its previous node.count and node.index");
+                            + " belongs to a cluster node: start the server with its previous"
+                            + " node.count and node.index");
         }
         return EventStore.open(device, options.store(), clock);
     }

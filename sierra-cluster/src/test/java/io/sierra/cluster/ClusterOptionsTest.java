@@ -26,7 +26,8 @@ final class ClusterOptionsTest {
         assertThat(options(0, true, null).multicast()).isTrue();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> options(0, true, Path.of("keys")))
-                .withMessage("multicast discovery bypasses the cluster keys: list the peers instead");
+                .withMessage(
+                        "multicast discovery bypasses the cluster keys: list the peers instead");
     }
 
     private static ClusterOptions options(int factor, boolean multicast, @Nullable Path keys) {

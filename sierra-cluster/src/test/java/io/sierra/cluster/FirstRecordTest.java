@@ -99,7 +99,8 @@ final class FirstRecordTest {
                             new AppendResult.Refused(
                                     new Failure.InvalidArgument(
                                             "stream id must be at most 64 bytes in length until"
-                                                + " node 2, which is down, has confirmed that it supports this feature")));
+                                                + " node 2, which is down, has confirmed that it"
+                                                + " supports this feature")));
             assertThat(featuresOf(cluster, 0)).doesNotContain(Features.LONG_IDS);
 
             cluster.start(2);

@@ -108,7 +108,8 @@ final class HandlerMethod {
                     handler.refuse(
                             !beans.isSingleton(name) || handler.bean instanceof ScopedObject,
                             "belongs to a scoped bean",
-                            "Make the bean a singleton: handlers run for the lifetime of the application");
+                            "Make the bean a singleton: handlers run for the lifetime of the"
+                                    + " application");
                     HandlerMethod other = found.put(handler.name(), handler);
                     handler.refuse(
                             other != null,
@@ -143,7 +144,8 @@ final class HandlerMethod {
                 LEAVING.contains(transaction.getPropagationBehavior())
                         || StringUtils.hasText(transaction.getQualifier()),
                 "is @Transactional with its own propagation or transaction manager",
-                "Remove that attribute: the handler must run in the transaction that updates its checkpoint");
+                "Remove that attribute: the handler must run in the transaction that updates its"
+                        + " checkpoint");
         int hiding =
                 Modifier.STATIC
                         | (AopUtils.isCglibProxy(bean) ? Modifier.PRIVATE | Modifier.FINAL : 0);
@@ -155,7 +157,8 @@ final class HandlerMethod {
                                         method.getParameterTypes())
                                 == null,
                 "cannot be called through its bean or the bean's proxy",
-                "Remove static, private and final. With a JDK proxy, declare the method in the interface");
+                "Remove static, private and final. With a JDK proxy, declare the method in the"
+                        + " interface");
     }
 
     /** Goes by the simple name, since several libraries have such annotations. */

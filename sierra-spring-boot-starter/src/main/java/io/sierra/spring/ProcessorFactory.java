@@ -81,7 +81,8 @@ final class ProcessorFactory {
                         handler,
                         handler.isProjection
                                 ? ""
-                                : ". A single instance can run without a database: set sierra.processors.reactions-without-database=true");
+                                : ". A single instance can run without a database: set"
+                                        + " sierra.processors.reactions-without-database=true");
         Processor<Object> shared = processor.shareBy(database);
         if (!handler.isProjection) {
             return new Started(shared.forEach(database, single), shared.parked(database));

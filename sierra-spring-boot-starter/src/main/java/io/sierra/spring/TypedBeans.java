@@ -50,7 +50,8 @@ final class TypedBeans {
             throw new SierraSetupException(
                     "The events of %s cannot be stored: %s"
                             .formatted(type.getName(), e.getMessage()),
-                    "Declare the events as records of a sealed interface, each with a unique @EventName. Register upcasters in an EventTypes bean");
+                    "Declare the events as records of a sealed interface, each with a unique"
+                            + " @EventName. Register upcasters in an EventTypes bean");
         }
     }
 

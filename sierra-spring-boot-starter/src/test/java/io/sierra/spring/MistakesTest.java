@@ -130,7 +130,9 @@ class MistakesTest extends StarterTest {
     static Stream<Arguments> mistakes() throws ClassNotFoundException {
         return Stream.of(
                 arguments(
-                        WithoutName.class, "Happened has no @EventName", "each with a unique @EventName"),
+                        WithoutName.class,
+                        "Happened has no @EventName",
+                        "each with a unique @EventName"),
                 arguments(
                         WithoutRules.class,
                         "requires exactly one Decider bean",
@@ -140,7 +142,10 @@ class MistakesTest extends StarterTest {
                         "requires exactly one DataSource bean",
                         "spring-boot-starter-jdbc"),
                 arguments(Twice.class, "has the same name, \"größe\", as", "a unique name"),
-                arguments(TwoParameters.class, "TwoParameters.on has 2 parameters", "Declare exactly one parameter"),
+                arguments(
+                        TwoParameters.class,
+                        "TwoParameters.on has 2 parameters",
+                        "Declare exactly one parameter"),
                 arguments(Untyped.class, "does not declare its event type", "Recorded<OrderEvent>"),
                 arguments(Later.class, "returns a value", "void"),
                 arguments(Elsewhere.class, "is @Async", "Remove"),
@@ -194,6 +199,7 @@ class MistakesTest extends StarterTest {
                         .web(WebApplicationType.NONE);
         assertThatThrownBy(() -> wrong.run("--sierra.nodes=" + node.address()))
                 .isInstanceOf(SierraSetupException.class);
-        assertThat(output).contains("APPLICATION FAILED TO START", "Change the return type to void");
+        assertThat(output)
+                .contains("APPLICATION FAILED TO START", "Change the return type to void");
     }
 }

@@ -880,7 +880,10 @@ public final class EventStore implements AutoCloseable {
         try (device) {
             closeFiles();
             if (!isEmpty) {
-                throw new IOException(directory() + " already contains events, so its partition count, bucket count and segment size cannot change");
+                throw new IOException(
+                        directory()
+                                + " already contains events, so its partition count, bucket count"
+                                + " and segment size cannot change");
             }
             delete("buckets"); // first: buckets that are missing are made again
             device.syncDirectory("");

@@ -87,7 +87,8 @@ public record MetaFile(
     /** Problem of a store that has buckets and no such file, for people. */
     public static String missing(Device device) {
         return device.describe(PATH)
-                + " is missing, but the directory contains buckets: restore the file from a backup with 'sierradb repair --from TARGET'";
+                + " is missing, but the directory contains buckets: restore the file from a backup"
+                + " with 'sierradb repair --from TARGET'";
     }
 
     /**

@@ -241,7 +241,8 @@ final class ArchiveTest {
     void damagedSegment_stays() throws IOException {
         disk.flipBits(StoreOnDisk.dataFile(0), 50_000, 1);
 
-        assertThat(move().problem()).contains("a corrupt segment cannot be moved", StoreOnDisk.dataFile(0));
+        assertThat(move().problem())
+                .contains("a corrupt segment cannot be moved", StoreOnDisk.dataFile(0));
 
         assertThat(archiver.status().archivedSegments()).isOne();
         Heard scrub = new Heard();

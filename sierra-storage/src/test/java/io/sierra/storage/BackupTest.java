@@ -433,7 +433,10 @@ final class BackupTest {
         disk.cut(2, disk.entry(2, 2).start() + left);
         BackupManifest manifest = backUp().manifest();
 
-        assertThat(manifest.damages()).singleElement().asString().contains("the file was truncated");
+        assertThat(manifest.damages())
+                .singleElement()
+                .asString()
+                .contains("the file was truncated");
         try (EventStore store = restored(manifest)) {
             assertThat(store.bucket(0).damageOf(2)).contains("the file was truncated");
         }

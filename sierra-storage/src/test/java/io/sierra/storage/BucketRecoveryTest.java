@@ -200,7 +200,9 @@ final class BucketRecoveryTest {
             disk.overwrite(0, first.start(), (int) (first.end() - first.start()), 0);
             disk.overwrite(0, second.start(), (int) (second.end() - second.start()), 0x5A);
             disk.start();
-            assertThat(disk.findings()).filteredOn(text -> text.startsWith("corruption detected")).hasSize(2);
+            assertThat(disk.findings())
+                    .filteredOn(text -> text.startsWith("corruption detected"))
+                    .hasSize(2);
             disk.assertOutOfService(0);
             disk.assertOutOfService(2);
             assertThat(disk.payloads(1)).hasSize(10);

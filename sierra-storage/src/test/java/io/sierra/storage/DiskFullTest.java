@@ -307,7 +307,8 @@ final class DiskFullTest {
             disk.disk().delete(StoreOnDisk.dataFile(0));
             assertThatThrownBy(() -> disk.startWithUsableBytes(LITTLE))
                     .isInstanceOf(IOException.class)
-                    .hasMessageEndingWith("cannot allocate disk space for a new segment: disk full");
+                    .hasMessageEndingWith(
+                            "cannot allocate disk space for a new segment: disk full");
             disk.start();
             disk.append(0, "room");
         }

@@ -259,7 +259,8 @@ final class LongSegmentsTest {
         kill();
         disk.flipBits(StoreOnDisk.dataFile(0), offsetOf("event 13"), 1);
         start(faults -> faults.failAt(Faults.Operation.OPEN, "part-1.stream"));
-        assertThat(store.recoveryFindings(0)).anyMatch(finding -> finding.contains("corruption detected"));
+        assertThat(store.recoveryFindings(0))
+                .anyMatch(finding -> finding.contains("corruption detected"));
         kill();
 
         start();
@@ -274,7 +275,8 @@ final class LongSegmentsTest {
 
         StoreOnDisk.reindex(disk); // drops the notes of damage that it has not met
         start();
-        assertThat(store.recoveryFindings(0)).anyMatch(finding -> finding.contains("corruption detected"));
+        assertThat(store.recoveryFindings(0))
+                .anyMatch(finding -> finding.contains("corruption detected"));
     }
 
     @Test

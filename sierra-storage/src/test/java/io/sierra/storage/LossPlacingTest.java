@@ -322,7 +322,8 @@ final class LossPlacingTest {
         disk.start();
         assertThatThrownBy(() -> disk.payloads(1))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("for sequence 1 of partition 1, but the event is not at that offset");
+                .hasMessageContaining(
+                        "for sequence 1 of partition 1, but the event is not at that offset");
     }
 
     /** The frame that ends a log has room for versions too. */

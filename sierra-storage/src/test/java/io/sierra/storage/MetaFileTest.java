@@ -225,7 +225,8 @@ final class MetaFileTest {
         write(COMPLETE.replace(": 1,", ": 3, \"features\": [\"tags\", \"new\"], \"sizes\": [1],"));
         assertThatThrownBy(() -> MetaFile.readIfUndamaged(disk))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("does not support (new): use the version that wrote the store");
+                .hasMessageContaining(
+                        "does not support (new): use the version that wrote the store");
     }
 
     /** Programs that know no features open a store as long as it needs none. */

@@ -163,7 +163,8 @@ final class MissingSegmentTest {
         deleteIndexes(3);
 
         assertThatThrownBy(disk::start)
-                .hasMessageContaining("segments/0000000005 is empty, and earlier segment directories are missing")
+                .hasMessageContaining(
+                        "segments/0000000005 is empty, and earlier segment directories are missing")
                 .hasMessageContaining("sierradb repair");
     }
 
@@ -172,7 +173,8 @@ final class MissingSegmentTest {
         disk.disk().createDirectories("buckets/00000/segments/old");
 
         assertThatThrownBy(disk::start)
-                .hasMessageContaining("segments/old is not a segment: move it out of the data directory");
+                .hasMessageContaining(
+                        "segments/old is not a segment: move it out of the data directory");
     }
 
     private void deleteDirectory(int segment) throws IOException {

@@ -149,7 +149,8 @@ final class DamageScenarios {
         startWith(what, damage);
         store.check(true);
         requireRecovery("truncated an incomplete write at offset");
-        Violation.unless(store.server().logLine("truncated an incomplete write") != null, "not logged");
+        Violation.unless(
+                store.server().logLine("truncated an incomplete write") != null, "not logged");
         end(what);
     }
 

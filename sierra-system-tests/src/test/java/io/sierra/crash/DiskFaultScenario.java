@@ -110,7 +110,8 @@ final class DiskFaultScenario {
                 store.info("persistence", "aof_last_write_status").equals("err"),
                 "INFO says that all is well");
         Violation.unless(
-                store.server().logLine("bucket 0 rejects writes until the server is restarted") != null,
+                store.server().logLine("bucket 0 rejects writes until the server is restarted")
+                        != null,
                 "the log does not say that the bucket has failed");
     }
 

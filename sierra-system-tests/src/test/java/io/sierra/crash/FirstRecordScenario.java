@@ -66,7 +66,8 @@ final class FirstRecordScenario implements AutoCloseable {
         restart(first, run.home());
         requireRefusals(first, "until node 1, which has version 0.1.0 (protocol 2), is upgraded");
         requireText(call(first, "EERASED"), "EERASED cannot be used until node 1");
-        requireText(first.server().log(), "node 1 runs version 0.1.0 (protocol 2), and this node runs");
+        requireText(
+                first.server().log(), "node 1 runs version 0.1.0 (protocol 2), and this node runs");
         for (ClusterNode node : cluster.nodes()) {
             List<String> log = node.server().log();
             Violation.unless(

@@ -137,7 +137,11 @@ final class MemoryConnection {
                 }
                 transaction.appends.add(append);
             }
-            default -> throw new Refusal("ERR " + command + " is not supported in a transaction by the in-memory store");
+            default ->
+                    throw new Refusal(
+                            "ERR "
+                                    + command
+                                    + " is not supported in a transaction by the in-memory store");
         }
     }
 
@@ -150,7 +154,8 @@ final class MemoryConnection {
                 throw transaction.refusal;
             }
             if (events.isEmpty()) {
-                throw new Refusal("ERR the in-memory store requires at least one append before EXEC");
+                throw new Refusal(
+                        "ERR the in-memory store requires at least one append before EXEC");
             }
             PartitionKey key = transaction.appends.get(0).key();
             List<MemoryEvent> stored = store.append(key, transaction.checks, events);

@@ -169,7 +169,10 @@ class ClientConnectionsTest {
             assertThatThrownBy(subscription::join).isInstanceOf(UnreadableEventException.class);
             assertThat(subscription.state().status()).isEqualTo(Status.ENDED);
             assertThat(subscription.state().reason()).contains("event 0 of stream order-2");
-            assertThat(log).containsExactly("SEVERE the subscription to streams order-* has stopped because of an error");
+            assertThat(log)
+                    .containsExactly(
+                            "SEVERE the subscription to streams order-* has stopped because of an"
+                                    + " error");
         }
     }
 

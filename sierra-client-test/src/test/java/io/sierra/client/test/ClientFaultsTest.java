@@ -88,7 +88,11 @@ class ClientFaultsTest {
                 .hasNoCause();
         for (String bad : List.of("", "db1:", "db1:x", "db1:0", ":9090", "db1:99999")) {
             assertThatThrownBy(() -> SierraClient.builder().nodes(bad))
-                    .hasMessage("'" + bad + "' is not a valid address: expected host:port, such as db1:9090");
+                    .hasMessage(
+                            "'"
+                                    + bad
+                                    + "' is not a valid address: expected host:port, such as"
+                                    + " db1:9090");
         }
         assertThatThrownBy(() -> SierraClient.builder().tls(Path.of("not-there.crt")))
                 .hasMessageContaining("cannot read certificates");

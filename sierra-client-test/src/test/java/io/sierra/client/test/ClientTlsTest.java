@@ -90,8 +90,8 @@ class ClientTlsTest {
             assertThatThrownBy(() -> builder.tls(stranger.certificate()).connect())
                     .isInstanceOf(RefusedException.class)
                     .hasMessage(
-                            "TLS handshake failed: the server's certificate is not signed by a trusted authority"
-                                    + " (tls(…)) (127.0.0.1:"
+                            "TLS handshake failed: the server's certificate is not signed by a"
+                                    + " trusted authority (tls(…)) (127.0.0.1:"
                                     + port
                                     + ")");
             assertThatThrownBy(() ->

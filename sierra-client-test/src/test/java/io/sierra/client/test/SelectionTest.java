@@ -267,7 +267,12 @@ class SelectionTest {
                         .mapToObj(i -> append("order-" + i, new New.Changed(), new New.Placed()))
                         .toList();
         stored.forEach(last -> awaitPast(old, last));
-        await(() -> old.state().reason().equals("another release of the application that handles more event types or versions is running"));
+        await(() ->
+                old.state()
+                        .reason()
+                        .equals(
+                                "another release of the application that handles more event types"
+                                        + " or versions is running"));
         assertThat(handled()).hasSize(101).doesNotHaveDuplicates();
 
         stop(next);

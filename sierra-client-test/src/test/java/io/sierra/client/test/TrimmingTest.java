@@ -128,7 +128,8 @@ class TrimmingTest {
                 .containsExactly(3L, 4L, 5L);
         assertThat(orders.read(STREAM).backwards()).hasSize(3);
         assertThat(orders.readTag("größe")).hasSize(3);
-        assertThatThrownBy(() -> client.trim(STREAM, -1)).hasMessage("keep must not be negative, but got -1");
+        assertThatThrownBy(() -> client.trim(STREAM, -1))
+                .hasMessage("keep must not be negative, but got -1");
     }
 
     @Test

@@ -60,7 +60,8 @@ public final class RespReader {
                 skipLine();
                 yield new RespValue.Null();
             }
-            default -> throw new ProtocolException("invalid RESP reply: unexpected type byte " + type);
+            default ->
+                    throw new ProtocolException("invalid RESP reply: unexpected type byte " + type);
         };
     }
 
@@ -115,7 +116,8 @@ public final class RespReader {
             int digit = buffer[i] - '0';
             if (digit < 0 || digit > 9) {
                 throw new ProtocolException(
-                        "invalid RESP reply: expected a number, but got " + new String(line(), StandardCharsets.UTF_8));
+                        "invalid RESP reply: expected a number, but got "
+                                + new String(line(), StandardCharsets.UTF_8));
             }
             value = 10 * value + digit;
         }

@@ -52,7 +52,9 @@ public final class TlsSockets {
         }
         if (causes.stream().anyMatch(CertPathBuilderException.class::isInstance)) {
             return new SSLPeerUnverifiedException(
-                    "the server's certificate is not signed by a trusted authority (" + trustHint + ")");
+                    "the server's certificate is not signed by a trusted authority ("
+                            + trustHint
+                            + ")");
         }
         return causes.stream()
                 .filter(CertificateException.class::isInstance)
@@ -60,6 +62,10 @@ public final class TlsSockets {
                 .<IOException>map(cause ->
                         new SSLPeerUnverifiedException(
                                 "the server's certificate was rejected: " + cause.getMessage()))
-                .orElseGet(() -> new IOException("TLS handshake failed; check that the port uses TLS: " + failure.getMessage(), failure));
+                .orElseGet(() ->
+                        new IOException(
+                                "TLS handshake failed; check that the port uses TLS: "
+                                        + failure.getMessage(),
+                                failure));
     }
 }

@@ -93,7 +93,8 @@ class RespReaderTest {
         assertThatThrownBy(() -> reader("", 1).read())
                 .isInstanceOf(EOFException.class)
                 .hasMessage("the connection was closed");
-        assertThatThrownBy(() -> reader("$5\r\nab", 1).read()).hasMessageContaining("in the middle of");
+        assertThatThrownBy(() -> reader("$5\r\nab", 1).read())
+                .hasMessageContaining("in the middle of");
         assertThatThrownBy(() -> reader("HTTP/1.1 400\r\n", 9).read())
                 .isInstanceOf(ProtocolException.class)
                 .hasMessageContaining("invalid RESP reply");

@@ -271,7 +271,8 @@ public final class Membership {
         UUID cluster = identity.clusterId();
         UUID other = hello.clusterId();
         return cluster != null && other != null && !cluster.equals(other)
-                ? "its data belongs to cluster %s, but this node belongs to cluster %s".formatted(other, cluster)
+                ? "its data belongs to cluster %s, but this node belongs to cluster %s"
+                        .formatted(other, cluster)
                 : null;
     }
 

@@ -22,7 +22,10 @@ final class SharedFile {
             return JSON.readValue(AtomicFile.read(device, path), type);
         } catch (JsonProcessingException e) {
             throw new IOException(
-                    device.describe(path) + " is corrupt: delete the file, and the node will fetch its contents from the other nodes", e);
+                    device.describe(path)
+                            + " is corrupt: delete the file, and the node will fetch its contents"
+                            + " from the other nodes",
+                    e);
         }
     }
 

@@ -447,7 +447,8 @@ final class ClusterReader implements EventReader {
             // Nodes of older versions say in words that they do not know the question.
             if (String.valueOf(e.getMessage()).contains(MessageReader.UNKNOWN_QUESTION)) {
                 throw new IOException(
-                        "cannot list streams: another node runs an older version that does not support it",
+                        "cannot list streams: another node runs an older version that does not"
+                                + " support it",
                         e);
             }
             throw e;

@@ -136,10 +136,7 @@ final class ReadService implements AutoCloseable {
         try {
             question = Question.read(in);
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "cannot decode a read request from node {}: {}",
-                    node,
-                    e.toString());
+            LOG.warn("cannot decode a read request from node {}: {}", node, e.toString());
             send(node, notHere(number, e.toString()));
             return;
         }

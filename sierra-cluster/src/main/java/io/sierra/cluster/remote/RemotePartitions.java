@@ -262,10 +262,7 @@ public final class RemotePartitions implements AutoCloseable {
                 default -> others.onAnswer(node, in);
             }
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "cannot decode a message from node {}: {}",
-                    node,
-                    e.toString());
+            LOG.warn("cannot decode a message from node {}: {}", node, e.toString());
         }
     }
 

@@ -245,8 +245,10 @@ final class Replica implements ReplicaActions {
 
     private static String describe(Conflict found) {
         return found.firstSequence() == found.endSequence()
-                ? "the log of this replica has diverged from the other nodes, but has the same events"
-                : ("the other nodes lack the acknowledged events %d to %d, which this replica has: export them with `sierradb dump --partition %d --from %d --for-import`")
+                ? "the log of this replica has diverged from the other nodes, but has the same"
+                        + " events"
+                : ("the other nodes lack the acknowledged events %d to %d, which this replica has:"
+                       + " export them with `sierradb dump --partition %d --from %d --for-import`")
                         .formatted(
                                 found.firstSequence(),
                                 found.endSequence() - 1,

@@ -113,10 +113,7 @@ public final class Replicas {
                 }
             }
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "cannot decode a message from node {}: {}",
-                    node,
-                    e.toString());
+            LOG.warn("cannot decode a message from node {}: {}", node, e.toString());
         }
         received.forEach((agent, envelopes) -> agent.receive(node, envelopes, length));
     }

@@ -182,7 +182,8 @@ final class StoredLog implements ReplicaLog {
     /** A node that cannot read its own log can neither lead nor help others. */
     private List<EncodedEntry> fail(long index, String reason) {
         readFailure = "entry %d cannot be read: %s".formatted(index, reason);
-        LOG.error("partition {} has stopped replicating on this node: {}", partitionId, readFailure);
+        LOG.error(
+                "partition {} has stopped replicating on this node: {}", partitionId, readFailure);
         return List.of();
     }
 
@@ -217,7 +218,10 @@ final class StoredLog implements ReplicaLog {
                     break;
                 }
             } catch (ReplicatedLogs.MisfitException e) {
-                LOG.error("partition {}: an entry from the leader does not match the local log", partitionId, e);
+                LOG.error(
+                        "partition {}: an entry from the leader does not match the local log",
+                        partitionId,
+                        e);
                 return MISFIT;
             }
             noteAdded(replicated.encoded());

@@ -198,10 +198,7 @@ public final class AppendRouter implements AutoCloseable {
         try {
             content = RouterMessage.read(message);
         } catch (IllegalArgumentException e) {
-            LOG.warn(
-                    "cannot decode a message from node {}: {}",
-                    fromNode,
-                    e.toString());
+            LOG.warn("cannot decode a message from node {}: {}", fromNode, e.toString());
             return;
         }
         switch (content) {

@@ -134,7 +134,11 @@ final class PartitionTail implements EventVisitor {
                     partitionId, first, watermark - 1, SLICE_EVENTS, watermark, this);
         } catch (IOException | RuntimeException | Error e) {
             // A watcher that reads damaged events finds that out; the others must not wait in vain.
-            LOG.warn("a subscription cannot read partition {} from sequence {}", partitionId, first, e);
+            LOG.warn(
+                    "a subscription cannot read partition {} from sequence {}",
+                    partitionId,
+                    first,
+                    e);
             position = watermark;
             streamWatchers.values().forEach(set -> set.forEach(Watcher::onArrival));
             return false;

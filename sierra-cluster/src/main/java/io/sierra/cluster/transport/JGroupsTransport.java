@@ -60,7 +60,10 @@ public final class JGroupsTransport implements PeerTransport {
             starting.names().start();
             starting.names().awaitFirst(LOOKUP_MILLIS);
             starting.channel().connect(CLUSTER_NAME);
-            LOG.info("node {} is listening for cluster connections at {}", options.nodeIndex(), self);
+            LOG.info(
+                    "node {} is listening for cluster connections at {}",
+                    options.nodeIndex(),
+                    self);
         } catch (Exception e) {
             close();
             throw new IOException("cannot listen for other nodes at " + self + ": " + e, e);

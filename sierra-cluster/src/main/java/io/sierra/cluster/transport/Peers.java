@@ -114,7 +114,10 @@ final class Peers implements Receiver, PeerLink.Owner {
     private void meet(Address address) {
         PeerId id = PeerId.of(address);
         if (id.node() >= present.length()) {
-            LOG.warn("ignoring node {}: the highest allowed node index is {}", id.node(), MAX_NODES - 1);
+            LOG.warn(
+                    "ignoring node {}: the highest allowed node index is {}",
+                    id.node(),
+                    MAX_NODES - 1);
             return;
         }
         PeerLink link = new PeerLink(address, id, this);
@@ -175,7 +178,10 @@ final class Peers implements Receiver, PeerLink.Owner {
             return true;
         }
         if (link.isFirstComplaint()) {
-            LOG.warn("more than one node has the index {}; ignoring the node at {}", id.node(), placeOf(link));
+            LOG.warn(
+                    "more than one node has the index {}; ignoring the node at {}",
+                    id.node(),
+                    placeOf(link));
         }
         return false;
     }

@@ -448,7 +448,11 @@ final class ClusterUpkeep {
             if (!refusal.equals(refusals.put(node, refusal))) {
                 // An empty node may be about to take the cluster's layout.
                 LOG.atLevel(hello.isEmpty() ? Level.WARN : Level.ERROR)
-                        .log("node {} at {} cannot take part in the cluster: {}", node, hello.address(), refusal);
+                        .log(
+                                "node {} at {} cannot take part in the cluster: {}",
+                                node,
+                                hello.address(),
+                                refusal);
             }
         } else {
             refusals.remove(node);
@@ -465,7 +469,8 @@ final class ClusterUpkeep {
         boolean knowsSameResize = hello.resize().equals(membership.resize());
         if (isNew && refusal == null && knowsSameResize && !hello.wanted().equals(wanted)) {
             LOG.info(
-                    "node {} has {}, but this node has {}: partitions will not be rebalanced until all nodes have the same settings",
+                    "node {} has {}, but this node has {}: partitions will not be rebalanced until"
+                            + " all nodes have the same settings",
                     node,
                     hello.wanted(),
                     wanted);
@@ -577,8 +582,7 @@ final class ClusterUpkeep {
         try {
             resize.write(device);
         } catch (IOException e) {
-            LOG.error(
-                    "failed to save the target node count", e); // the others will tell
+            LOG.error("failed to save the target node count", e); // the others will tell
         }
         goBy(resize);
     }
@@ -592,7 +596,8 @@ final class ClusterUpkeep {
 
     private void tellOf(Resize resize) {
         LOG.info(
-                "the target size of the cluster is {} nodes, set by the last `sierradb cluster resize`{}",
+                "the target size of the cluster is {} nodes, set by the last `sierradb cluster"
+                        + " resize`{}",
                 resize.nodeCount(),
                 resize.nodeCount() == options.nodeCount()
                         ? ""
@@ -683,7 +688,9 @@ final class ClusterUpkeep {
                         identity.nodeIndex(), next, identity.clusterId(), identity.isFounding()));
         if (membership.identity().incarnation() == next) {
             LOG.warn(
-                    "the data directory of this node is an old copy or has lost synced writes. The node rejoins as a new member and replicates the missing data from the other nodes");
+                    "the data directory of this node is an old copy or has lost synced writes. The"
+                        + " node rejoins as a new member and replicates the missing data from the"
+                        + " other nodes");
             Member self = new Member(identity.nodeIndex(), next);
             remote.beginIncarnation(self);
             replicas.beginIncarnation(self);

@@ -164,7 +164,8 @@ final class FeatureAgreementTest {
 
     @Test
     void firstRecord_whileANodeIsDownOrWasNeverHeard_isRefused() {
-        Failure refusal = refusal("node 2, which is down, has confirmed that it supports this feature");
+        Failure refusal =
+                refusal("node 2, which is down, has confirmed that it supports this feature");
         hear(1, NEW, LACKS);
         assertThat(attempt()).isEqualTo(refusal);
 
@@ -181,7 +182,8 @@ final class FeatureAgreementTest {
         silent.add(2);
         assertThat(attempt()).isEqualTo(WAITS);
         nowNanos += PATIENCE.toNanos() + 1;
-        assertThat(attempt()).isEqualTo(refusal("node 2 has confirmed that it supports this feature"));
+        assertThat(attempt())
+                .isEqualTo(refusal("node 2 has confirmed that it supports this feature"));
 
         silent.clear();
         look();
@@ -196,7 +198,8 @@ final class FeatureAgreementTest {
         assertThat(store.features()).contains(ERASURES);
         assertThat(attempt()).isEqualTo(WAITS);
         nowNanos += PATIENCE.toNanos() + 1;
-        assertThat(attempt()).isEqualTo(refusal("node 2 has confirmed that it supports this feature"));
+        assertThat(attempt())
+                .isEqualTo(refusal("node 2 has confirmed that it supports this feature"));
 
         start();
         hear(2, BEFORE_FEATURES, Hello.Knowledge.UNTOLD);

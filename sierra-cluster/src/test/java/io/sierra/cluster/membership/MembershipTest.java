@@ -107,7 +107,8 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(9, 8))))
                 .isEqualTo(
-                        "version 9.9 uses protocols 8 to 9, but this node uses protocols 1 to 7: upgrade to an intermediate version first");
+                        "version 9.9 uses protocols 8 to 9, but this node uses protocols 1 to 7:"
+                                + " upgrade to an intermediate version first");
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(membership.onHello(1, 2, with(Resize.NONE, new Protocol(9, 2)))).isNull();
@@ -148,7 +149,8 @@ final class MembershipTest {
         assertThat(membership.isMember(1)).isFalse();
         assertThat(membership.onHello(1, 3, with(CLUSTER, Hello.Knowledge.UNTOLD)))
                 .isEqualTo(
-                        "version 9.9 does not support features that this node's store uses (tags): upgrade that node");
+                        "version 9.9 does not support features that this node's store uses (tags):"
+                                + " upgrade that node");
     }
 
     /** An old node cannot read another's features, only which protocols it speaks. */
@@ -193,10 +195,12 @@ final class MembershipTest {
     void onHello_ofNodeWithAnotherLayout_namesTheSettings() {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, of(null, true, new Hello.Layout(32, 2 << 20))))
-                .startsWith("its segment.size_bytes is 2097152 instead of 1048576: remove the setting");
+                .startsWith(
+                        "its segment.size_bytes is 2097152 instead of 1048576: remove the setting");
         assertThat(membership.onHello(2, 1, of(null, true, new Hello.Layout(64, 2 << 20))))
                 .startsWith(
-                        "its partition.count is 64 instead of 32 and its segment.size_bytes is 2097152 instead of 1048576: ");
+                        "its partition.count is 64 instead of 32 and its segment.size_bytes is"
+                                + " 2097152 instead of 1048576: ");
         assertThat(membership.refusalOf(1)).startsWith("its segment.size_bytes");
         assertThat(membership.layoutToTake()).isNull();
     }

@@ -16,7 +16,8 @@ public final class OrderedTime {
 
     /** Refusal of an event whose time is given by {@link #at}. */
     public static final Failure TOO_EARLY =
-            new Failure.InvalidArgument("timestamp is earlier than the timestamp of the last event in the stream");
+            new Failure.InvalidArgument(
+                    "timestamp is earlier than the timestamp of the last event in the stream");
 
     private OrderedTime() {}
 

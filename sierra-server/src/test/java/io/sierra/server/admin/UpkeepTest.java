@@ -182,7 +182,8 @@ final class UpkeepTest {
         try (Browser browser = new Browser()) {
             browser.open(server.page());
             browser.await("[aria-label=Archive] .warning", "in the data directory");
-            assertThat(browser.textOf("[aria-label=Archive]")).contains("mount the cold storage directory");
+            assertThat(browser.textOf("[aria-label=Archive]"))
+                    .contains("mount the cold storage directory");
         }
     }
 

@@ -99,8 +99,9 @@ class EraseTest extends ServedTest<RealServer> {
         "EERASE $users - +, -INVALIDARG stream $users is the server's own",
         "EERASE $erased - +, -INVALIDARG stream $erased is the server's own",
         "EERASE 客户-1, -INVALIDARG unexpected end of input: expected first version (- or number)",
-        "EAPPEND $erased StreamErased {} PARTITION_KEY 65726173-6564-8000-8000-000000000000, "
-                + "-INVALIDARG partition key 65726173-6564-8000-8000-000000000000 is reserved for tombstones: use EERASE"
+        "EAPPEND $erased StreamErased {} PARTITION_KEY 65726173-6564-8000-8000-000000000000,"
+                + " -INVALIDARG partition key 65726173-6564-8000-8000-000000000000 is reserved for"
+                + " tombstones: use EERASE"
     })
     void edges(String command, String reply) throws IOException {
         assertThat(

@@ -147,7 +147,8 @@ class EventCountTest extends ServedTest<RealServer> {
         // So many that some are under way when the end of the input is seen.
         client.sendRaw(RespClient.request("ECOUNT", "PREFIX", "long", "BY", "NAME").repeat(50));
         client.endOutput();
-        assertThat(client.readToEnd()).contains("-ERR the read was canceled because the client closed");
+        assertThat(client.readToEnd())
+                .contains("-ERR the read was canceled because the client closed");
     }
 
     @Test

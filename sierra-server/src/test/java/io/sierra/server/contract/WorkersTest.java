@@ -289,8 +289,7 @@ final class WorkersTest {
     void logOfGroups_isTheServersOwn() throws IOException {
         assertThat(call("EAPPEND $pending-@ Requests"))
                 .startsWith("-INVALIDARG stream $pending-@ is a system stream");
-        for (String command : List.of("EERASE $pending-@ - +",
-                        "ETRIM $pending-@ KEEP 0")) {
+        for (String command : List.of("EERASE $pending-@ - +", "ETRIM $pending-@ KEEP 0")) {
             assertThat(call(command))
                     .startsWith("-INVALIDARG stream $pending-@ is the server's own");
         }

@@ -83,7 +83,10 @@ public final class ClockWatch {
         if (jump != shownJumpMillis) {
             shownJumpMillis = jump;
             LOG.warn(
-                    "the clock jumped by {} hours to {}, or the node was down for that long. Retention by DAYS is paused on this node until you confirm the time with `ERETAIN CLOCK <today's date>`; add CORRECTED if the clock was slow before the jump",
+                    "the clock jumped by {} hours to {}, or the node was down for that long."
+                            + " Retention by DAYS is paused on this node until you confirm the time"
+                            + " with `ERETAIN CLOCK <today's date>`; add CORRECTED if the clock was"
+                            + " slow before the jump",
                     TimeUnit.MILLISECONDS.toHours(jump),
                     Instant.ofEpochMilli(now));
         }

@@ -23,7 +23,8 @@ final class BucketBatch {
         this.unfinished =
                 new AppendResult.Refused(
                         new Failure.WriteFailed(
-                                bucket.bucketId(), "the write was interrupted by an internal error"));
+                                bucket.bucketId(),
+                                "the write was interrupted by an internal error"));
     }
 
     Bucket bucket() {

@@ -191,7 +191,8 @@ public final class Archiver implements AutoCloseable {
             problem =
                     damages.isEmpty()
                             ? ""
-                            : "a corrupt segment cannot be moved to cold storage: " + damages.values().iterator().next();
+                            : "a corrupt segment cannot be moved to cold storage: "
+                                    + damages.values().iterator().next();
         } catch (IOException | RuntimeException e) {
             problem =
                     e.getClass() == IOException.class || e instanceof UnreachableException
@@ -203,7 +204,7 @@ public final class Archiver implements AutoCloseable {
         }
         status = status.with(problem);
         if (before.isEmpty() && !problem.isEmpty()) {
-            LOG.warn("archive: {}", problem);
+            LOG.warn("cold storage: {}", problem);
         } else if (!before.isEmpty() && problem.isEmpty()) {
             LOG.info("cold storage is available again");
         }
@@ -437,7 +438,9 @@ public final class Archiver implements AutoCloseable {
         Thread running = thread;
         try {
             if (running != null && !running.join(FAREWELL)) {
-                LOG.warn("cold storage is not responding; moving segments will resume at the next startup");
+                LOG.warn(
+                        "cold storage is not responding; moving segments will resume at the next"
+                                + " startup");
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

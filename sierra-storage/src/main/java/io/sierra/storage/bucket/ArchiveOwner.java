@@ -37,7 +37,9 @@ final class ArchiveOwner {
             write(directory, ours);
         } else if (!owner.equals(ours)) {
             throw new IOException(
-                    ("the archived files in %s belong to another data directory (%s), so this server will not erase events in them. If that directory is permanently gone, delete %s. If this server runs on a copy of it, %s")
+                    ("the archived files in %s belong to another data directory (%s), so this"
+                         + " server will not erase events in them. If that directory is permanently"
+                         + " gone, delete %s. If this server runs on a copy of it, %s")
                             .formatted(
                                     directory.describe(""),
                                     owner.strip(),

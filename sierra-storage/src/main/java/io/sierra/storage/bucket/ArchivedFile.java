@@ -159,7 +159,8 @@ record ArchivedFile(String target) {
 
     private void requireWanted(BooleanSupplier isCancelled) throws IOException {
         if (isCancelled.getAsBoolean()) {
-            throw new IOException(target + ": copying was canceled and will resume at the next startup");
+            throw new IOException(
+                    target + ": copying was canceled and will resume at the next startup");
         }
     }
 

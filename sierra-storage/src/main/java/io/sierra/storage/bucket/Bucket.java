@@ -293,7 +293,8 @@ public final class Bucket implements AutoCloseable {
 
     private void loadInBackground() {
         LOG.info(
-                "bucket {} is loading: rebuilding the indexes of {} segments ({} MiB); its partitions are unavailable until the rebuild completes",
+                "bucket {} is loading: rebuilding the indexes of {} segments ({} MiB); its"
+                        + " partitions are unavailable until the rebuild completes",
                 bucketId(),
                 recovered == null ? 0 : recovered.missingIndexes(),
                 progress.plannedBytes() / MEBIBYTE);

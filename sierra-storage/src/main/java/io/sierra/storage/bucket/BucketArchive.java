@@ -46,7 +46,8 @@ public final class BucketArchive {
     private static final long LOOK_MILLIS = 100;
 
     /** Remedy for a copy of a data directory that has the links of the original. */
-    private static final String COPY_WITHOUT_LINKS = "stop the server and make the copy again with cp -rL";
+    private static final String COPY_WITHOUT_LINKS =
+            "stop the server and make the copy again with cp -rL";
 
     private final int bucketId;
     private final BucketFiles files;
@@ -220,7 +221,10 @@ public final class BucketArchive {
                 copy.write(device, source, isCancelled);
                 copy.sync(device);
                 if (!copy.isCopyOf(device, source, isCancelled)) {
-                    throw new IOException(copy.target() + " failed verification: the data read back differs from the data written");
+                    throw new IOException(
+                            copy.target()
+                                    + " failed verification: the data read back differs from the"
+                                    + " data written");
                 }
                 var _ = archive.open(); // else all this may have gone into an empty mount point
             } catch (IOException e) {
@@ -307,7 +311,8 @@ public final class BucketArchive {
                 settle(segment(number), isCancelled);
                 if (wasPending && !isPending(number) && !has(number)) {
                     LOG.warn(
-                            "the copy of segment {} of bucket {} in cold storage is missing or differs after the grace period; keeping the local file",
+                            "the copy of segment {} of bucket {} in cold storage is missing or"
+                                    + " differs after the grace period; keeping the local file",
                             number,
                             bucketId);
                 }

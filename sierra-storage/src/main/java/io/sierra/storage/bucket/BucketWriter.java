@@ -391,7 +391,8 @@ final class BucketWriter implements AutoCloseable {
     private Failure noNewSegment(Shortage shortage, String reason) {
         if (!shortage.equals(noNewSegment)) {
             LOG.warn(
-                    "bucket {}: cannot create a new segment: {}; appends are rejected until it can be created",
+                    "bucket {}: cannot create a new segment: {}; appends are rejected until it can"
+                            + " be created",
                     bucketId,
                     reason);
             noNewSegment = shortage;
@@ -764,7 +765,11 @@ final class BucketWriter implements AutoCloseable {
         if (refusal == null) {
             files.giveBackRoom(ended, end);
         } else {
-            LOG.info("bucket {}: cannot seal the open segment, so the next startup will take longer: {}", bucketId, refusal);
+            LOG.info(
+                    "bucket {}: cannot seal the open segment, so the next startup will take longer:"
+                            + " {}",
+                    bucketId,
+                    refusal);
         }
     }
 }

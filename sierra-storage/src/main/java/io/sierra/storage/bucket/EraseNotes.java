@@ -66,7 +66,10 @@ public final class EraseNotes {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("{} cannot be read, so all tombstones will be processed again: {}", notes.path, e.toString());
+            LOG.warn(
+                    "{} cannot be read, so all tombstones will be processed again: {}",
+                    notes.path,
+                    e.toString());
         }
         return notes;
     }

@@ -325,7 +325,10 @@ final class Eraser implements AutoCloseable {
     void noteEndProblem(@Nullable String found) {
         if (found != null && endProblem == null) {
             LOG.info(
-                    "bucket {}: compaction is delayed because the open segment cannot be sealed yet: {}", bucketId, found);
+                    "bucket {}: compaction is delayed because the open segment cannot be sealed"
+                            + " yet: {}",
+                    bucketId,
+                    found);
         }
         endProblem = found;
     }

@@ -149,7 +149,10 @@ final class LastSegment {
             } catch (IOException e) {
                 // It may be damaged. Or the disk is full, which must not keep the store closed; it
                 // takes no index then either.
-                LOG.warn("{}: failed to rewrite the start of the file: {}", file.name(), e.toString());
+                LOG.warn(
+                        "{}: failed to rewrite the start of the file: {}",
+                        file.name(),
+                        e.toString());
             }
             file.sync();
         }

@@ -311,7 +311,9 @@ public final class ReplicatedLogs implements AutoCloseable {
     private void tellOfReplaced(PartitionLog log, long end) {
         if (log.nextSequence() < end) {
             LOG.info(
-                    "partition {}: events {} to {} were not known to be committed and are replaced by the leader's events; `sierradb dump --bucket {} --events` shows both",
+                    "partition {}: events {} to {} were not known to be committed and are replaced"
+                            + " by the leader's events; `sierradb dump --bucket {} --events` shows"
+                            + " both",
                     log.partitionId(),
                     log.nextSequence(),
                     end - 1,

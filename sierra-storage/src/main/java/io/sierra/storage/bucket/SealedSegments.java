@@ -250,7 +250,10 @@ final class SealedSegments implements SegmentEvents {
             IndexFiles.forgetEvents(
                     files.device(), SegmentId.bucketDirectory(bucketId), segmentNumber);
         } catch (IOException e) {
-            LOG.warn("failed to delete an outdated index of segment {}: {}", segmentNumber, e.toString());
+            LOG.warn(
+                    "failed to delete an outdated index of segment {}: {}",
+                    segmentNumber,
+                    e.toString());
         }
     }
 

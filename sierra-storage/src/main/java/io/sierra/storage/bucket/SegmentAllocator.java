@@ -332,7 +332,8 @@ final class SegmentAllocator implements AutoCloseable {
     private boolean refuse(long end, Shortage found, String reason) {
         if (!found.equals(shortage)) {
             LOG.warn(
-                    "{}: cannot allocate disk space up to offset {}: {}; appends are rejected until space is available",
+                    "{}: cannot allocate disk space up to offset {}: {}; appends are rejected until"
+                            + " space is available",
                     file.name(),
                     end,
                     reason);

@@ -76,7 +76,10 @@ final class SegmentReplacer {
         try {
             files.device().delete(temporaryPath);
         } catch (IOException e) {
-            LOG.warn("failed to delete {}; the next compaction will remove it: {}", temporaryPath, e.toString());
+            LOG.warn(
+                    "failed to delete {}; the next compaction will remove it: {}",
+                    temporaryPath,
+                    e.toString());
         }
     }
 
@@ -123,7 +126,8 @@ final class SegmentReplacer {
         if (end == null || !end.hasDataEnd()) {
             return Outcome.passed(
                     files.device().describe(segment.dataFile())
-                            + ": cannot determine the end of the segment because the next segment is corrupt");
+                            + ": cannot determine the end of the segment because the next segment"
+                            + " is corrupt");
         }
         Plan plan = plan(segment, end, orders, partitionIds, isUrgent);
         SegmentEraser eraser = plan.eraser();

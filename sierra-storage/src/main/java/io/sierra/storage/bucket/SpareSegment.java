@@ -165,7 +165,10 @@ final class SpareSegment implements AutoCloseable {
                 fillInBackground(); // other tasks of this thread have their turn
             }
         } catch (IOException | RuntimeException e) {
-            LOG.info("{}: preallocation failed, so segments will grow as they are written: {}", path, e.toString());
+            LOG.info(
+                    "{}: preallocation failed, so segments will grow as they are written: {}",
+                    path,
+                    e.toString());
             discard();
             scheduled.set(false);
             state = State.FAILED;
@@ -210,7 +213,10 @@ final class SpareSegment implements AutoCloseable {
             closeFile();
             device.delete(path);
         } catch (IOException e) {
-            LOG.info("failed to delete {}; it will be deleted at the next startup: {}", path, e.toString());
+            LOG.info(
+                    "failed to delete {}; it will be deleted at the next startup: {}",
+                    path,
+                    e.toString());
         }
     }
 

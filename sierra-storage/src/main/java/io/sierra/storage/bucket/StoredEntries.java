@@ -122,7 +122,10 @@ final class StoredEntries implements AutoCloseable {
                 return isForThis; // the read tells why
             }
             if (!hasWarned) {
-                LOG.warn("bucket {}: cannot read the entries that a replica needs: {}", bucketId, away.getMessage());
+                LOG.warn(
+                        "bucket {}: cannot read the entries that a replica needs: {}",
+                        bucketId,
+                        away.getMessage());
             }
             hasWarned = true;
             return false;

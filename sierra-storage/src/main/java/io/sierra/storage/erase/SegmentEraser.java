@@ -381,7 +381,10 @@ public final class SegmentEraser {
      */
     public void verify(DeviceFile written, long dataEnd) throws IOException {
         if (hashOf(written, dataEnd) != expected) {
-            throw new IOException(written.name() + " failed verification: the data read back differs from the data written");
+            throw new IOException(
+                    written.name()
+                            + " failed verification: the data read back differs from the data"
+                            + " written");
         }
     }
 

@@ -83,7 +83,10 @@ public final class IndexRecovery implements AutoCloseable {
             unmarked.add(table);
             return beginOpenPart();
         } catch (IOException e) {
-            log.warn("cannot write the index of segment {}; keeping it in memory: {}", openSegment, e.toString());
+            log.warn(
+                    "cannot write the index of segment {}; keeping it in memory: {}",
+                    openSegment,
+                    e.toString());
             canCut = false;
             return open;
         }
@@ -99,7 +102,11 @@ public final class IndexRecovery implements AutoCloseable {
         try {
             for (SealedTable table : unmarked) index.store().mark(table);
         } catch (IOException e) {
-            log.warn("cannot mark the index of segment {} as complete; the next startup will scan the segment again: {}", openSegment, e.toString());
+            log.warn(
+                    "cannot mark the index of segment {} as complete; the next startup will scan"
+                            + " the segment again: {}",
+                    openSegment,
+                    e.toString());
         }
         unmarked.clear();
     }

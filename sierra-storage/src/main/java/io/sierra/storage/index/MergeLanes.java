@@ -65,13 +65,24 @@ public final class MergeLanes implements AutoCloseable {
         this.options = options;
         this.ofBucket = ofBucket;
         plan = new MergePlan(options.fanOut(), options.maxRunSegments());
-        joining = new BackgroundTask("joining the index parts of " + name, options.merging(), options, this::join);
+        joining =
+                new BackgroundTask(
+                        "joining the index parts of " + name,
+                        options.merging(),
+                        options,
+                        this::join);
         mergingShort =
                 new BackgroundTask(
-                        "merging the index files of " + name, options.merging(), options, this::mergeShort);
+                        "merging the index files of " + name,
+                        options.merging(),
+                        options,
+                        this::mergeShort);
         mergingLong =
                 new BackgroundTask(
-                        "merging the large index files of " + name, options.mergingLong(), options, this::mergeLong);
+                        "merging the large index files of " + name,
+                        options.mergingLong(),
+                        options,
+                        this::mergeLong);
     }
 
     /** The first lanes of a bucket; they merge nothing before they are asked to. */

@@ -226,7 +226,10 @@ final class TableRecovery {
         try {
             store.deleteParts(segment);
         } catch (IOException e) {
-            log.info("failed to delete the partial indexes of segment {}: {}", segment, e.toString());
+            log.info(
+                    "failed to delete the partial indexes of segment {}: {}",
+                    segment,
+                    e.toString());
         }
     }
 
@@ -263,7 +266,10 @@ final class TableRecovery {
 
     /** Keeps an index in memory, and all later ones. */
     private void letWait(Unindexed first, IOException reason) {
-        log.warn("cannot write the index of segment {} yet; keeping it in memory: {}", first.segment(), reason.getMessage());
+        log.warn(
+                "cannot write the index of segment {} yet; keeping it in memory: {}",
+                first.segment(),
+                reason.getMessage());
         firstWaiting = first.segment();
         waitingPart = first.part();
         missing.removeIf(index -> index.segment() > firstWaiting);

@@ -17,7 +17,8 @@ final class DevicePath {
     static String check(String path) {
         for (String part : parts(path)) {
             if (part.isEmpty() || part.equals(".") || part.equals("..")) {
-                throw new IllegalArgumentException("not a path inside the data directory: '" + path + "'");
+                throw new IllegalArgumentException(
+                        "not a path inside the data directory: '" + path + "'");
             }
         }
         return path;

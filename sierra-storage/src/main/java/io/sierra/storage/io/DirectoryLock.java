@@ -213,7 +213,11 @@ final class DirectoryLock {
         String found = read(file);
         if (!found.equals(text)) {
             throw new IOException(
-                    "another process has locked " + directory + " (process " + pidIn(found) + "), so this process has stopped writing to it");
+                    "another process has locked "
+                            + directory
+                            + " (process "
+                            + pidIn(found)
+                            + "), so this process has stopped writing to it");
         }
     }
 

@@ -188,7 +188,10 @@ public final class LogWalk {
             if (position.damaged()) {
                 log.isMarked = true; // its position is where its loss was noticed
             } else if (!named.containsKey(id) && log.entries.lastLogIndex() > 0) {
-                noteGap(frame, position, "partition %d has entries but no recorded position".formatted(id));
+                noteGap(
+                        frame,
+                        position,
+                        "partition %d has entries but no recorded position".formatted(id));
             } else {
                 String misfit = log.entries.misfitOf(position);
                 if (misfit != null) {

@@ -73,7 +73,8 @@ public final class EventTally {
     public EventCounts counts() throws CountRefusedException {
         if (hasTooManyGroups) {
             throw new CountRefusedException(
-                    "cannot count by name: the events have more than %d distinct names".formatted(MAX_GROUPS));
+                    "cannot count by name: the events have more than %d distinct names"
+                            .formatted(MAX_GROUPS));
         }
         return new EventCounts(streams, events, groups);
     }

@@ -219,7 +219,11 @@ public final class FrameReader {
                     "unknown: a repair restored only the data before this offset from a backup");
         }
         return new CorruptSegmentException(
-                file, fileOffset, "frame", "inside the file", "beyond its end: the file was truncated");
+                file,
+                fileOffset,
+                "frame",
+                "inside the file",
+                "beyond its end: the file was truncated");
     }
 
     private void place(long fileOffset) {

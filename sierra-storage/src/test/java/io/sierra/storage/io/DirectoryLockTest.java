@@ -152,7 +152,8 @@ class DirectoryLockTest {
             }
             assertThatIOException()
                     .isThrownBy(device::requireLock)
-                    .withMessageStartingWith("another process has locked " + directory.toRealPath());
+                    .withMessageStartingWith(
+                            "another process has locked " + directory.toRealPath());
         }
     }
 

@@ -115,7 +115,9 @@ final class ClusterToolsTest {
                             "there are to be 2 nodes: stop node 2 when `sierradb cluster status`"
                                     + " says that it can be stopped\n");
             assertThat(CommandRun.of(home, "cluster", "resize", "1", address[0], address[1]))
-                    .isEqualTo(new CommandRun(1, "", "sierradb: N must be between 2 and 1024, but got 1\n"));
+                    .isEqualTo(
+                            new CommandRun(
+                                    1, "", "sierradb: N must be between 2 and 1024, but got 1\n"));
             assertThat(CommandRun.of(home, "cluster", "resize", "x").err()).contains("(N)");
         }
     }
