@@ -18,9 +18,9 @@ final class DiskFaultScenario {
     private static final Writer.Profile PROFILE = new Writer.Profile(3, 0, 5, 100_000);
     private static final int FAILING_BUCKET = 0;
     private static final String WRITE_FAILED =
-            "WRITEERR outcome unknown, bucket 0 takes no more writes until a restart";
+            "WRITEERR outcome unknown, bucket 0 rejects writes until the server restarts";
     private static final String NO_ROOM =
-            "DBOPFAILED database operation failed: bucket 0 gets no room on the disk";
+            "DBOPFAILED database operation failed: bucket 0 cannot allocate disk space";
     private static final int EIO = 5;
     private static final int PATIENCE_SECONDS = 60;
     private static final int AFTERWARDS_MILLIS = 700;

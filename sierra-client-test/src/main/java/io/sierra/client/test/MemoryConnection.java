@@ -132,8 +132,7 @@ final class MemoryConnection {
                 MemoryAppend append = MemoryAppend.of(command, words);
                 if (!append.checks().isEmpty()) {
                     throw new Refusal(
-                            "INVALIDARG IF_EXISTS is not for transactions: use ECHECK <stream_id>"
-                                    + " exists");
+                            "INVALIDARG IF_EXISTS is not allowed inside MULTI: use ECHECK <stream_id> exists");
                 }
                 transaction.appends.add(append);
             }

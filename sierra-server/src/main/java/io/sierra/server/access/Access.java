@@ -24,7 +24,7 @@ public final class Access implements AutoCloseable {
 
     /** Error after that time. */
     public static final String UNKNOWN_USERS =
-            "TRYAGAIN the users of this store are not known yet; nothing was done, try again";
+            "TRYAGAIN this node has not loaded the user accounts yet; nothing was done, try again";
 
     private static final Logger LOG = LoggerFactory.getLogger(Access.class);
 
@@ -102,9 +102,7 @@ public final class Access implements AutoCloseable {
     public void warnOfOpenDoor(InetAddress address) {
         if (!isProtected && !address.isLoopbackAddress() && accounts.everybody().user().isOpen()) {
             LOG.warn(
-                    "every client that reaches this server may read and write everything: there is"
-                            + " no password, and protected mode is off"
-                            + " (docs/operate/security.md)");
+                    "no password is set and protected mode is off: every client that can connect may read and write all data (docs/operate/security.md)");
         }
     }
 

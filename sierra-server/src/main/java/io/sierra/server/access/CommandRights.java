@@ -30,7 +30,7 @@ final class CommandRights {
     static CommandRights all(CommandCatalog catalog) {
         CommandRights all = NONE.with(EVERYTHING, catalog);
         if (all == null) {
-            throw new IllegalStateException("there are no commands");
+            throw new IllegalStateException("the command catalog is empty");
         }
         return all;
     }

@@ -30,9 +30,9 @@ final class FileUsers implements UserStore {
         try {
             load();
         } catch (NoSuchFileException e) {
-            throw new WrongSettingException("cannot read the users: there is no file " + file, e);
+            throw new WrongSettingException("cannot read the users file: no such file: " + file, e);
         } catch (IOException | RuleException e) {
-            throw new WrongSettingException("cannot read the users: " + e.getMessage(), e);
+            throw new WrongSettingException("cannot read the users file: " + e.getMessage(), e);
         }
         TrimPermissionWarning.log(accounts.all());
     }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class Logins implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
 
-    private static final String WRONG = "wrong name or password, or the user is off";
+    private static final String WRONG = "wrong username or password, or the user is disabled";
 
     /** Longest part of a wrong name that the log shows. */
     private static final int MAX_LOGGED_NAME = 64;
@@ -94,14 +94,14 @@ public final class Logins implements AutoCloseable {
         // otherwise a quick answer would reveal which names do not exist.
         String guess = String.join(" ", guesser, KeyedHash.of(name.getBytes(UTF_8)), mark);
         if (passwords.equals(wrong.get(guess))) {
-            logNowAndThen(address, name, "the same wrong password as before");
+            logNowAndThen(address, name, "same wrong password as in an earlier attempt");
             receiver.accept(new Outcome.Refused());
             return;
         }
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         CompletableFuture<Boolean> earlier = underWay.putIfAbsent(guess, answer);
         if (earlier == null && !begin(guess, guesser, account, password, mark, answer)) {
-            logNowAndThen(address, name, "not looked at, as others: there were too many");
+            logNowAndThen(address, name, "too many login attempts, so the password was not checked");
             receiver.accept(new Outcome.TooMany());
             return;
         }
@@ -180,7 +180,7 @@ public final class Logins implements AutoCloseable {
             }
             remember(wrong, guess, passwords);
         } catch (RuntimeException e) {
-            LOG.error("a password cannot be checked", e);
+            LOG.error("password verification failed with an internal error", e);
         }
         return false;
     }
@@ -210,7 +210,7 @@ public final class Logins implements AutoCloseable {
     }
 
     private static void logRefusal(InetAddress address, String name, String why) {
-        LOG.warn("login of '{}' from {} refused: {}", shown(name), address.getHostAddress(), why);
+        LOG.warn("login of '{}' from {} rejected: {}", shown(name), address.getHostAddress(), why);
     }
 
     /** Returns the name as one line, whatever the client has sent. */

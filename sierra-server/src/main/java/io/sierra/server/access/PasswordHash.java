@@ -52,7 +52,7 @@ sealed interface PasswordHash {
             try {
                 return MessageDigest.getInstance("SHA-256").digest(bytes);
             } catch (GeneralSecurityException e) {
-                throw new IllegalStateException("every Java platform has SHA-256", e);
+                throw new IllegalStateException("this Java runtime lacks the required algorithm SHA-256", e);
             }
         }
     }
@@ -117,9 +117,9 @@ sealed interface PasswordHash {
                         .generateSecret(spec)
                         .getEncoded();
             } catch (InvalidKeySpecException e) {
-                throw new IllegalArgumentException("no key can be made of this password", e);
+                throw new IllegalArgumentException("cannot derive a key from the password", e);
             } catch (GeneralSecurityException e) {
-                throw new IllegalStateException("every JDK has PBKDF2", e);
+                throw new IllegalStateException("this Java runtime lacks the required algorithm PBKDF2", e);
             } finally {
                 spec.clearPassword();
             }

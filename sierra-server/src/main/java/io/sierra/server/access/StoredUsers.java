@@ -183,7 +183,7 @@ final class StoredUsers implements UserStore {
             // The partition reports this to everybody who reads there.
         } catch (IOException | RuntimeException e) {
             if (!hasSaid && closed.getCount() > 0) {
-                LOG.warn("changes of users cannot be read: {}", e.toString());
+                LOG.warn("cannot read changes to the user accounts: {}", e.toString());
             }
             hasSaid = true;
         }
@@ -271,7 +271,7 @@ final class StoredUsers implements UserStore {
             publish();
             known.countDown();
         } catch (IOException | RuleException e) {
-            LOG.warn("{} is not used: {}", copy, e.toString());
+            LOG.warn("ignoring the cached user accounts in {}: {}", copy, e.toString());
         }
         users = lines.none(); // the stream is read from its beginning
     }
@@ -283,14 +283,14 @@ final class StoredUsers implements UserStore {
         String text =
                 UserLines.format(
                         users.values(),
-                        "A copy of the users of this store, for the next start: ACL SETUSER",
-                        "changes them, and nothing that is written here does.");
+                        "Cached copy of the user accounts, which the server reads at startup.",
+                        "Do not edit: the server overwrites this file. Use ACL SETUSER instead.");
         try {
             if (!Files.exists(copy) || !Files.readString(copy).equals(text)) {
                 PrivateFile.write(copy, text);
             }
         } catch (IOException e) {
-            LOG.warn("{} cannot be written: {}", copy, e.toString());
+            LOG.warn("cannot write the cached user accounts to {}: {}", copy, e.toString());
         }
     }
 
@@ -352,12 +352,12 @@ final class StoredUsers implements UserStore {
             }
             var _ = pause(PAUSE_MILLIS / 10); // the event of another node arrives any moment
         }
-        throw new RuleException("Users are being changed elsewhere, try again");
+        throw new RuleException("Another client is changing the user accounts, try again");
     }
 
     private void catchUp() throws RuleException {
         if (!hasRead) {
-            throw new RuleException("The users of this store are not known yet, try again");
+            throw new RuleException("This node has not loaded the user accounts yet, try again");
         }
         try {
             refresh();
@@ -401,8 +401,7 @@ final class StoredUsers implements UserStore {
 
     private static RuleException noFile() {
         return new RuleException(
-                "This server is not configured to use an ACL file (access.users_file): its users"
-                        + " are in the store, where every change is kept at once");
+                "This server is not configured to use an ACL file (access.users_file): user accounts are kept in the store, and every change is saved immediately");
     }
 
     @Override

@@ -46,7 +46,7 @@ final class UserLines {
             if (!line.isEmpty() && !line.startsWith("#")) {
                 User user = parseLine(line, number);
                 if (seen.contains(user.name())) {
-                    throw wrong(number, "user " + user.name() + " is there twice");
+                    throw wrong(number, "user " + user.name() + " is defined twice");
                 }
                 seen.add(user.name());
                 users.put(user.name(), user);
@@ -67,7 +67,7 @@ final class UserLines {
     private User parseLine(String line, int number) throws RuleException {
         List<String> words = SPACES.splitAsStream(line).toList();
         if (words.size() < 2 || !words.getFirst().equals("user")) {
-            throw wrong(number, "it must begin with 'user <name>'");
+            throw wrong(number, "the line must begin with 'user <name>'");
         }
         try {
             return rules.apply(

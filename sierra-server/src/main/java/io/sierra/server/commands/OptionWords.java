@@ -43,7 +43,7 @@ public final class OptionWords {
                         : meantBy(word, words.options().idsLikeOptions());
         if (meant != null && isFollowed(words, () -> takeValue.accept(meant))) {
             throw Words.because(
-                    "did you mean %s instead of '%s'? A stream of that id has to come first, or to be in the setting stream.ids_like_options"
+                    "did you mean %s instead of '%s'? To use this word as a stream id, list that stream first or add the id to the setting stream.ids_like_options"
                             .formatted(meant, new String(word, StandardCharsets.UTF_8)));
         }
     }

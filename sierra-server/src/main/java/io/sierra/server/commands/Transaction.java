@@ -25,8 +25,7 @@ public final class Transaction {
             "EXECABORT Transaction discarded because of previous errors.";
 
     private static final String ONLY_CHECKS =
-            "EXECABORT INVALIDARG ECHECK is a condition for events of the same transaction, which"
-                    + " has none; ESVER tells the version of a stream";
+            "EXECABORT INVALIDARG a transaction with ECHECK must append at least one event; to read the version of a stream, use ESVER";
 
     private final Client client;
     private final TransactionReply reply;

@@ -77,7 +77,7 @@ final class TransactionReply {
     private void refuse() {
         client.connection()
                 .replyError(
-                        "ERR no room for this reply: in one transaction those about the server may"
-                                + (" take " + maxBytes + " bytes"));
+                        "ERR reply too large: the replies to server commands in one transaction are"
+                                + (" limited to " + maxBytes + " bytes"));
     }
 }

@@ -12,18 +12,16 @@ import org.jspecify.annotations.Nullable;
 final class UnknownCommand {
     private static final int MAX_LENGTH_BYTES = 128;
 
-    private static final String NO_VALUES = "there are only streams; EAPPEND appends an event";
+    private static final String NO_VALUES = "this server stores only event streams; use EAPPEND to append an event";
 
-    private static final String BY_TRIM = "ETRIM <stream_id> ALL deletes a stream for good";
+    private static final String BY_TRIM = "use ETRIM <stream_id> ALL to delete a stream permanently";
     private static final String BY_RULE =
-            "ERETAIN <stream_id|prefix*> DAYS <n> lets old events expire";
+            "use ERETAIN <stream_id|prefix*> DAYS <n> to expire old events";
     private static final String NO_FLUSH =
-            "ETRIM deletes one stream at a time; a test takes new stream ids, or a server of its"
-                    + " own";
+            "use ETRIM to delete one stream at a time; in tests, use new stream ids or a separate server";
     private static final String ENTRIES_STAY =
-            "ERR entries stay: XACK is enough for a worker, XTRIM takes the oldest ones, EERASE"
-                    + " erases contents for good";
-    private static final String NO_SCRIPTS = "ERR there are no scripts";
+            "ERR deleting single entries is not supported: use XACK to acknowledge an entry, XTRIM to remove the oldest entries, or EERASE to erase contents permanently";
+    private static final String NO_SCRIPTS = "ERR scripting is not supported";
 
     /** Errors for commands that programs written for Redis's streams may send. */
     private static final Map<String, String> REFUSALS =
@@ -31,8 +29,8 @@ final class UnknownCommand {
                     "XDEL", ENTRIES_STAY,
                     "XDELEX", ENTRIES_STAY,
                     "XACKDEL", ENTRIES_STAY,
-                    "XSETID", "ERR versions count by themselves",
-                    "XCFGSET", "ERR IDMP has no window here",
+                    "XSETID", "ERR XSETID is not supported: the server assigns stream versions automatically",
+                    "XCFGSET", "ERR XCFGSET is not supported: IDMP ids never expire on this server",
                     "EVAL", NO_SCRIPTS,
                     "EVALSHA", NO_SCRIPTS,
                     "EVAL_RO", NO_SCRIPTS,

@@ -33,7 +33,7 @@ final class ClusterAddress {
                         ? HostAndPort.parse(bracketed(path.group(1)) + ":" + path.group(2))
                         : HostAndPort.parse(text);
         if (address.port() == 0) {
-            throw new IllegalArgumentException("any port: " + text);
+            throw new IllegalArgumentException("port 0 is not allowed: " + text);
         }
         return address;
     }

@@ -75,7 +75,7 @@ final class ClusterSettings {
                     "must not be more than node.count, which is " + nodes);
         } else if (copies == 1 && nodes > 1) {
             warnings.add(
-                    "%s: each event is on one node alone, and lost with its disk"
+                    "%s: each event is stored on only one node, and is lost if that node's disk fails"
                             .formatted(values.describe(Options.REPLICATION_FACTOR)));
         }
         return copies;
@@ -85,13 +85,12 @@ final class ClusterSettings {
         if (!values.isSet(Options.NODE_INDEX)) {
             values.problem(
                     Options.NODE_COUNT,
-                    "needs node.index, which of the nodes this one is: 0 to " + (nodes - 1));
+                    "requires node.index, the index of this node: 0 to " + (nodes - 1));
         }
         if (values.get(Options.SYNC_POLICY) != SyncPolicy.ALWAYS) {
             values.problem(
                     Options.SYNC_POLICY,
-                    "must be always if node.count is more than 1: the nodes count on what each of"
-                            + " them has on its disk");
+                    "must be \"always\" if node.count is more than 1: replication requires each node to sync events to disk before it acknowledges them");
         }
     }
 
@@ -119,21 +118,18 @@ final class ClusterSettings {
         if (ClusterAddress.isWildcard(address)) {
             values.problem(
                     Options.NETWORK_CLUSTER_ADDRESS,
-                    "must be the one address at which the other nodes reach this one");
+                    "must be a specific address at which the other nodes can reach this node");
         } else if (ClusterAddress.isLoopback(address)
                 || values.get(Options.CLUSTER_KEYS).isPresent()) {
             return;
         } else if (values.get(Options.CLUSTER_INSECURE)) {
             warnings.add(
-                    "%s: whoever reaches %s may read and change everything"
+                    "%s: anyone who can connect to %s can read and change all data"
                             .formatted(values.describe(Options.CLUSTER_INSECURE), address));
         } else {
             values.problem(
                     Options.NETWORK_CLUSTER_ADDRESS,
-                    "other machines reach it, so it needs cluster.keys = FILE, which `sierradb"
-                            + " cluster keys FILE` makes, the same on all nodes, or"
-                            + " cluster.insecure = true if all who reach it may read and change"
-                            + " everything");
+                    "this address is reachable from other machines. Set cluster.keys = FILE (create the file with `sierradb cluster keys FILE` and copy it to all nodes), or set cluster.insecure = true to let anyone who can connect read and change all data");
         }
     }
 
@@ -143,12 +139,11 @@ final class ClusterSettings {
         if (!isLocal && peers.isEmpty() && !multicast) {
             values.problem(
                     Options.NETWORK_CLUSTER_ADDRESS,
-                    "needs network.peers, the cluster addresses of all nodes, or network.mdns ="
-                            + " true, which finds those in the same network");
+                    "requires network.peers (the cluster addresses of all nodes) or network.mdns = true (discovery on the local network)");
         } else if (isLocal && !peers.stream().allMatch(ClusterAddress::isLoopback)) {
             values.problem(
                     Options.NETWORK_PEERS,
-                    "needs network.cluster_address, at which these nodes reach this one");
+                    "requires network.cluster_address, the address at which the peers reach this node");
         } else if (multicast) {
             checkMulticast(isLocal);
         }
@@ -158,18 +153,17 @@ final class ClusterSettings {
     private void checkMulticast(boolean isLocal) {
         if (isLocal) {
             warnings.add(
-                    "%s finds nobody without network.cluster_address: all nodes are on this machine"
+                    "%s has no effect without network.cluster_address: all nodes must run on this machine"
                             .formatted(values.describe(Options.NETWORK_MDNS)));
         } else if (values.get(Options.CLUSTER_KEYS).isPresent()) {
             values.problem(
                     Options.NETWORK_MDNS,
-                    "lets everybody in the network past cluster.keys; use network.peers, the"
-                            + " cluster addresses of all nodes, instead");
+                    "cannot be combined with cluster.keys, because multicast is not authenticated; list the cluster addresses of all nodes in network.peers instead");
         } else {
             warnings.add(
-                    "%s: whoever is in the network of network.cluster_address can pass for a node,"
+                    "%s: anyone on the network of network.cluster_address can impersonate a node"
                                     .formatted(values.describe(Options.NETWORK_MDNS))
-                            + " and so read and change everything");
+                            + " and read and change all data");
         }
     }
 

@@ -48,9 +48,9 @@ record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> node
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(file + problemOf(e), e);
         } catch (NoSuchFileException e) {
-            throw new IllegalArgumentException(file + ": there is no such file", e);
+            throw new IllegalArgumentException(file + ": no such file", e);
         } catch (AccessDeniedException e) {
-            throw new IllegalArgumentException(file + ": there is no permission to read it", e);
+            throw new IllegalArgumentException(file + ": permission denied", e);
         } catch (IOException e) {
             throw new IllegalArgumentException(file + ": cannot be read: " + e.getMessage(), e);
         }

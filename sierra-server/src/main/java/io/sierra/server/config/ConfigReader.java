@@ -47,9 +47,9 @@ final class ConfigReader {
                 continue; // a YAML document that is empty
             }
             if (isRead) {
-                throw problem("there is more behind the end of the settings");
+                throw problem("unexpected content after the end of the settings");
             }
-            requireGroup(token, "it");
+            requireGroup(token, "the file");
             readGroup("", file.toString(), values);
             isRead = true;
         }
@@ -78,7 +78,7 @@ final class ConfigReader {
 
     private void add(String key, RawValue value, Map<String, RawValue> into) {
         if (into.put(key, value) != null) {
-            throw problem(key + " is there twice");
+            throw problem(key + " is set twice");
         }
     }
 
@@ -119,7 +119,7 @@ final class ConfigReader {
     /** Returns a number or a boolean in its usual form, since the formats have several. */
     private String text(JsonToken token) throws IOException {
         if (tokens instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
-            throw problem("aliases like *" + tokens.getText() + " are not understood");
+            throw problem("YAML aliases such as *" + tokens.getText() + " are not supported");
         }
         return switch (token) {
             case VALUE_NUMBER_INT -> tokens.getNumberValue().toString();
@@ -137,7 +137,7 @@ final class ConfigReader {
 
     private void requireGroup(JsonToken token, String what) {
         if (token != JsonToken.START_OBJECT) {
-            throw problem(what + " must hold keys and values");
+            throw problem(what + " must contain keys and values");
         }
     }
 

@@ -40,7 +40,7 @@ final class OptionValues {
             parsed.put(option, type.parse(value.text()));
         } catch (InvalidPathException e) {
             String encoding = System.getProperty("sun.jnu.encoding");
-            problem(option, "is no path where names are " + encoding + ": " + e.getReason());
+            problem(option, "is not a valid path in the file name encoding " + encoding + ": " + e.getReason());
         } catch (IllegalArgumentException e) {
             // The allowed values make clear what is wrong with the text.
             problem(option, "must be " + type.allowed());

@@ -42,10 +42,10 @@ final class Options {
     private static final long MAX_BUFFER = GIB;
 
     private static final String CATCH_UP =
-            "a node reads what it has missed from the log of another";
-    private static final String HEARTBEAT = "when a node counts as gone is fixed";
+            "a node catches up from the log of another node";
+    private static final String HEARTBEAT = "the failure detection timeout is fixed";
     private static final String GROUP_COMMIT =
-            "appends that arrive during a sync form the next batch by themselves";
+            "appends that arrive during a sync are batched automatically";
 
     private static final Map<String, Option<?>> TABLE = new LinkedHashMap<>();
 
@@ -70,7 +70,7 @@ final class Options {
     static final Option<Optional<Integer>> BUCKET_COUNT =
             option("bucket.count", autoOr(integer(1, MAX_COUNT, "")), AUTO);
     static final Option<List<Integer>> BUCKET_IDS =
-            unused("bucket.ids", ids(), "", "each node has all buckets");
+            unused("bucket.ids", ids(), "", "every node has all buckets");
 
     static final Option<Long> CACHE_CAPACITY_BYTES =
             option("cache.capacity_bytes", bytes(0, 1024 * GIB), "32MB");
@@ -156,7 +156,7 @@ final class Options {
                     "network.cluster_enabled",
                     bool(),
                     "false",
-                    "node.count says whether there is a cluster");
+                    "node.count determines whether the server runs as a cluster");
     static final Option<Boolean> NETWORK_MDNS = option("network.mdns", bool(), "false");
     static final Option<List<HostAndPort>> NETWORK_PEERS =
             option("network.peers", clusterAddresses(), "");
@@ -175,7 +175,7 @@ final class Options {
                     "partition.ids",
                     ids(),
                     "",
-                    "which node has which partition follows from the counts");
+                    "partitions are assigned to nodes automatically");
 
     static final Option<Optional<Integer>> REPLICATION_FACTOR =
             option("replication.factor", autoOr(integer(1, 255, "copies")), AUTO);
@@ -196,7 +196,7 @@ final class Options {
     static final Option<Optional<Long>> SEGMENT_SIZE_BYTES =
             option("segment.size_bytes", autoOr(bytes(128 * KIB, 10 * GIB)), AUTO);
     static final Option<Boolean> SEGMENT_COMPRESSION =
-            unused("segment.compression", bool(), "false", "events are stored as they are");
+            unused("segment.compression", bool(), "false", "compression is not supported");
 
     static final Option<Integer> SLOWLOG_SLOWER_THAN_US =
             option(

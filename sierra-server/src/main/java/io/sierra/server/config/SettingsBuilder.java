@@ -100,8 +100,7 @@ final class SettingsBuilder {
                 && get(Options.ACCESS_PASSWORD).isPresent()) {
             values.problem(
                     Options.ACCESS_USERS_FILE,
-                    "must not be set together with access.password: the file says which password"
-                            + " the user default has");
+                    "must not be set together with access.password: the users file sets the password of the default user");
         }
     }
 

@@ -13,8 +13,8 @@ public final class SettingsException extends Exception {
     private static String text(List<String> problems) {
         String head =
                 problems.size() == 1
-                        ? "a setting is wrong:"
-                        : problems.size() + " settings are wrong:";
+                        ? "invalid setting:"
+                        : problems.size() + " invalid settings:";
         return head + "\n  " + String.join("\n  ", problems);
     }
 }

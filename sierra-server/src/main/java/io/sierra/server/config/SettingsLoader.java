@@ -83,7 +83,7 @@ public final class SettingsLoader {
         }
         try {
             if (file.toFile().isFile() && file.toFile().length() == 0) {
-                warnings.add(file + " is empty, so it sets nothing"); // a full disk can cause this
+                warnings.add(file + " is empty and is ignored"); // a full disk can cause this
             }
             return ConfigFile.read(file);
         } catch (IllegalArgumentException e) {
@@ -119,7 +119,7 @@ public final class SettingsLoader {
                 flags.containsKey(Options.DIR.key())
                         || host.environment().containsKey(Options.DIR.environmentName());
         if (file != null && namesDirectory && !Files.isReadable(file)) {
-            warnings.add(file + " counts for nothing here: there is no permission to read it");
+            warnings.add(file + " is ignored: permission denied");
             return null;
         }
         return file;
@@ -204,9 +204,7 @@ public final class SettingsLoader {
             if (!Options.ALL.containsKey(key)) {
                 problems.add(
                         key
-                                + " ("
-                                + value.origin()
-                                + "): there is no such key"
+                                + " (" + value.origin() + "): unknown setting"
                                 + hint(key, Options.ALL.keySet()));
             }
         });
@@ -221,7 +219,7 @@ public final class SettingsLoader {
                 ? DidYouMean.nearest(word, known)
                         .map(key -> "; did you mean " + key + "?")
                         .orElse("")
-                : "; it is a group of " + group;
+                : "; this is a section with the settings " + group;
     }
 
     /** Warns of keys without effect, except those left at their defaults, which ask for nothing. */
@@ -236,11 +234,11 @@ public final class SettingsLoader {
                         .map(option ->
                                 option.key()
                                         + " ("
-                                        + (option.isUsed() ? "the node is alone" : option.unused())
+                                        + (option.isUsed() ? "applies only to clusters" : option.unused())
                                         + ")")
                         .collect(Collectors.joining(", "));
         if (!keys.isEmpty()) {
-            warnings.add("accepted, not used: " + keys);
+            warnings.add("these settings have no effect: " + keys);
         }
     }
 

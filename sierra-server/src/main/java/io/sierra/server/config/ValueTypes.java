@@ -147,7 +147,7 @@ final class ValueTypes {
     /** A text that is never shown; an empty one is none. */
     static ValueType<Optional<String>> secret() {
         return new Described<>(
-                "a text",
+                "a string",
                 Set.of(RawValue.Form.TEXT), // a number would lose the way it was written
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(text));
     }

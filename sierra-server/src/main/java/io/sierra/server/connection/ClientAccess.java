@@ -45,10 +45,7 @@ public final class ClientAccess {
 
     /** Names the three ways out in one sentence. */
     private static final String PROTECTED =
-            "DENIED this server has no password and so serves only clients on its own machine:"
-                    + " set a password (access.password), let it listen only there"
-                    + " (--client-address 127.0.0.1:9090), or let everybody in"
-                    + " (access.protected_mode = false).";
+            "DENIED this server has no password, so it accepts only local clients: set a password (access.password), listen only on loopback (--client-address 127.0.0.1:9090), or allow all clients (access.protected_mode = false).";
 
     private final Access access;
     private final boolean isTrusted;

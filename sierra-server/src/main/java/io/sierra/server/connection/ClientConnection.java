@@ -509,9 +509,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     @SuppressWarnings("FutureReturnValueIgnored") // nobody is left who would want to know
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof IOException) {
-            LOG.debug("connection {} is gone", session.id(), cause);
+            LOG.debug("connection {} was lost", session.id(), cause);
         } else {
-            LOG.error("connection {} is closed because of a defect", session.id(), cause);
+            LOG.error("closing connection {} because of an internal error", session.id(), cause);
         }
         ctx.close();
     }
@@ -706,7 +706,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Ends the connection. Only a client that reads its replies can be told why. */
     @SuppressWarnings("FutureReturnValueIgnored") // nobody is left who would want to know
     private void onMemoryExceeded(boolean becauseOfReplies) {
-        LOG.debug("connection {} is closed because limits.memory_bytes is used up", session.id());
+        LOG.debug("closing connection {}: client buffers have reached limits.memory_bytes", session.id());
         if (becauseOfReplies) {
             channel.close();
         } else {

@@ -172,7 +172,7 @@ public final class ClientListener implements AutoCloseable {
             connection.shutDownSoon();
         }
         if (!clients.newCloseFuture().awaitUninterruptibly(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-            LOG.warn("{} connections are closed with commands unanswered", clients.size());
+            LOG.warn("shutdown timed out: closing {} connections with unanswered commands", clients.size());
         }
         clients.close().awaitUninterruptibly();
         seconds.cancel(false);
@@ -212,7 +212,7 @@ public final class ClientListener implements AutoCloseable {
         String reason = IoModel.whyNoEpoll();
         if (reason != null) {
             LOG.warn(
-                    "nio serves the clients, which takes more processor time than epoll: {}",
+                    "epoll is unavailable, so the server uses nio, which needs more CPU time: {}",
                     reason);
         }
     }

@@ -71,7 +71,7 @@ public final class CompletionQueue implements AppendSink {
         try {
             eventLoop.execute(this::drain);
         } catch (RejectedExecutionException e) {
-            LOG.debug("a result came after the event loop had ended", e);
+            LOG.debug("a command completed after its event loop had stopped", e);
         }
     }
 

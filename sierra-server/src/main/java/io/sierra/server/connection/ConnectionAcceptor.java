@@ -64,7 +64,7 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
         clients.add(channel);
         Loop loop = loops.get(channel.eventLoop());
         if (loop == null) {
-            throw new IllegalStateException("an event loop that is not ours");
+            throw new IllegalStateException("the event loop does not belong to this server");
         }
         if (tls != null) {
             channel.pipeline()

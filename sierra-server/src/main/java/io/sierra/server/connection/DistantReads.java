@@ -76,7 +76,7 @@ final class DistantReads {
             completions.completed(read);
             completions.flush();
         } catch (RuntimeException | Error e) {
-            LOG.error("{} has no reply", read.command().name(), e);
+            LOG.error("cannot send the reply to {}", read.command().name(), e);
         }
     }
 

@@ -66,7 +66,7 @@ final class PiecewiseOutput {
                 piece.release();
             }
             // Half a reply is out, and nothing else can follow it.
-            LOG.warn("a connection is closed: the rest of an event cannot be sent", e);
+            LOG.warn("closing a connection: cannot send the rest of a partly sent event", e);
             channel.close();
             return;
         }

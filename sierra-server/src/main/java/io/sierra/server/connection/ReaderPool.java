@@ -22,7 +22,7 @@ final class ReaderPool implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReaderPool.class);
 
     private static final String FULL =
-            "MAILBOXFULL queue of the readers is full; nothing was done, try again";
+            "MAILBOXFULL the read queue is full; nothing was done, try again";
 
     /** Longest time that results are held back while there are more reads in the batch. */
     private static final long MAX_HELD_NANOS = 50_000;
@@ -130,7 +130,7 @@ final class ReaderPool implements AutoCloseable {
                 case IN_ARCHIVE -> distant.submitToArchive(read);
             }
         } catch (RuntimeException | Error e) {
-            LOG.error("{} has no reply", read.command().name(), e);
+            LOG.error("cannot send the reply to {}", read.command().name(), e);
         }
     }
 

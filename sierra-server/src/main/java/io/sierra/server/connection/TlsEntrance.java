@@ -18,12 +18,10 @@ public record TlsEntrance(InetSocketAddress address, boolean isOnly, TlsContext 
             return null;
         }
         if (context.asksForCertificates()) {
-            return "DENIED clients need a certificate here (tls.client_authorities), and the"
-                    + " console has none";
+            return "DENIED this server requires client certificates (tls.client_authorities), which the console does not support";
         }
         return client instanceof InetSocketAddress from && from.getAddress().isLoopbackAddress()
                 ? null
-                : "DENIED clients of other machines have to use TLS here: open the console on the"
-                        + " server's machine, or through ssh -L";
+                : "DENIED this server requires TLS for remote clients: open the console on the server's machine, or through an SSH tunnel (ssh -L)";
     }
 }

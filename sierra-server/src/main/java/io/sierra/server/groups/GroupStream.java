@@ -148,7 +148,7 @@ final class GroupStream {
             return true;
         } catch (IOException e) {
             LOG.debug(
-                    "event {} of {} is no state: {}",
+                    "event {} of {} is not a valid consumer group state: {}",
                     event.streamVersion(),
                     streamId,
                     e.toString());
@@ -171,7 +171,7 @@ final class GroupStream {
         event.copyPayload(payload, 0);
         Group state = payload.length == 0 ? null : GroupText.read(payload);
         if (state != null && state.partitions().size() != partitions) {
-            throw new IOException("its positions are not those of " + partitions + " partitions");
+            throw new IOException("the checkpoint does not have exactly " + partitions + " partitions");
         }
         return state;
     }
@@ -214,7 +214,7 @@ final class GroupStream {
     }
 
     static GroupException tooManyChanges() {
-        return new GroupException("TRYAGAIN the group is being changed elsewhere, try again");
+        return new GroupException("TRYAGAIN the consumer group is being changed concurrently, try again");
     }
 
     private @Nullable Failure write(@Nullable Group changed) {

@@ -133,7 +133,7 @@ public final class GroupText {
         try {
             return read(MAPPER.readTree(payload));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new IOException("no members of a group: " + e.getMessage(), e);
+            throw new IOException("invalid consumer group state: " + e.getMessage(), e);
         }
     }
 
@@ -141,7 +141,7 @@ public final class GroupText {
         JsonNode next = root.path("next");
         JsonNode owners = root.path("owners");
         if (!next.isArray() || next.size() != owners.size()) {
-            throw new IOException("no positions of a group: " + root);
+            throw new IOException("invalid consumer group checkpoint: " + root);
         }
         List<String> names = new ArrayList<>();
         root.path("names").forEach(name -> names.add(name.asText()));

@@ -207,7 +207,7 @@ public final class Groups implements AutoCloseable {
         for (ClusterStatus.Member other : cluster.nodes()) {
             if (other.protocol() == 0) {
                 throw new GroupException(
-                        "TRYAGAIN MAXDELIVERIES cannot be used until the release of node %d is known: start it"
+                        "TRYAGAIN MAXDELIVERIES cannot be used until the release of node %d is known: start that node"
                                 .formatted(other.index()));
             }
             if (!other.release().has(Capability.SET_ASIDE)) {
@@ -314,7 +314,7 @@ public final class Groups implements AutoCloseable {
         threads.shutdown();
         try {
             if (!threads.awaitTermination(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warn("the last acknowledgements of groups are not stored: {}", joined.keySet());
+                LOG.warn("shutdown timed out before the latest acknowledgements of these consumer groups were stored: {}", joined.keySet());
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

@@ -149,8 +149,7 @@ final class LocalGroup {
                             : known.without(this::isGone);
             if (!group.admits(member.filter())) {
                 throw new GroupException(
-                        "ERR members of a group have the same NAMES and STREAMPREFIX, or events"
-                                + " would be missed; those of this group have "
+                        "ERR all members of a consumer group must use the same NAMES and STREAMPREFIX; this group uses "
                                 + group.filter());
             }
             if (stream.wrote(group.with(presence.stateOf(member), member.filter()))) {
@@ -192,9 +191,7 @@ final class LocalGroup {
             unlogged.retainAll(group.waiting());
             for (AsideStream aside : unlogged) {
                 LOG.warn(
-                        "{}: {} members have ended with version {} of the stream {}; it is set"
-                                + " aside with the later events of that stream, until EGROUP RETRY"
-                                + " or SKIP",
+                        "{}: {} members ended without acknowledging version {} of stream {}; this event and the later events of the stream are parked until EGROUP RETRY or SKIP",
                         stream.streamId(),
                         group.maxDeliveries(),
                         aside.version(),
@@ -299,8 +296,7 @@ final class LocalGroup {
                 member.giveUp(group.toHandOver(member.id()));
             } else if (group != null && timedOut.containsKey(member)) {
                 LOG.warn(
-                        "{}: the member {} has acknowledged nothing and sent no command for {} ms;"
-                                + " its events go to the others",
+                        "{}: member {} timed out after {} ms without an acknowledgement or command; its events are reassigned to the other members",
                         stream.streamId(),
                         timedOut.get(member),
                         timeout.length().toMillis());
@@ -324,7 +320,7 @@ final class LocalGroup {
             return true;
         } catch (GroupException | IOException | RuntimeException e) {
             if (!hasSaid) {
-                LOG.warn("{} cannot be changed now: {}", stream.streamId(), e.getMessage());
+                LOG.warn("cannot update the consumer group state in {}: {}", stream.streamId(), e.getMessage());
             }
             hasSaid = true;
         }

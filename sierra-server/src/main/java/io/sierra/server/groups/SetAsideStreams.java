@@ -86,7 +86,7 @@ public final class SetAsideStreams {
         try {
             readChanged();
         } catch (IOException e) {
-            LOG.debug("new groups are read later", e);
+            LOG.debug("cannot read new consumer groups, will retry", e);
         }
     }
 

@@ -248,7 +248,7 @@ public final class ClusterInfo {
         String text(String name) {
             String value = values.get(name);
             if (value == null) {
-                throw new IllegalArgumentException("there is no " + name);
+                throw new IllegalArgumentException("missing field " + name);
             }
             return value;
         }

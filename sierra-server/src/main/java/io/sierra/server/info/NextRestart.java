@@ -104,7 +104,7 @@ public record NextRestart(Answer answer, String reason) {
             }
             if (unwritable.contains(node)) {
                 return new NextRestart(
-                        Answer.WAIT, "the disk of node %d takes no entries".formatted(node));
+                        Answer.WAIT, "node %d cannot write to its disk".formatted(node));
             }
         }
         return lagOf(before, asked, answers);
@@ -113,12 +113,12 @@ public record NextRestart(Answer answer, String reason) {
     /** The answer that no other node can change; null if there is none. */
     private static @Nullable NextRestart withoutAsking(ClusterStatus asked) {
         if (!asked.waitsFor().isEmpty()) {
-            return new NextRestart(Answer.WAIT, "the cluster has not begun");
+            return new NextRestart(Answer.WAIT, "the cluster has not formed yet");
         }
         return asked.replicationFactor() < FEWEST_COPIES
                 ? new NextRestart(
                         Answer.INTERRUPTS,
-                        "with fewer than 3 copies partitions take no appends while a node is away")
+                        "with fewer than 3 replicas, partitions reject appends while a node is down")
                 : null;
     }
 
@@ -128,7 +128,7 @@ public record NextRestart(Answer answer, String reason) {
             return "partition %d has no leader".formatted(health.withoutLeader().getFirst().id());
         }
         if (!answer.conflicts().isEmpty()) {
-            return "node %d has events that others lack".formatted(answer.nodeIndex());
+            return "node %d has events that conflict with the other replicas".formatted(answer.nodeIndex());
         }
         List<Partition> critical = health.withoutSpareNode();
         if (critical.isEmpty()) {
@@ -140,9 +140,9 @@ public record NextRestart(Answer answer, String reason) {
                 .findFirst()
                 .map(node ->
                         answer.nodes().stream().anyMatch(m -> m.index() == node && m.isUp())
-                                ? "node %d cannot take part".formatted(node)
+                                ? "node %d is up but cannot take part in replication".formatted(node)
                                 : "node %d is down".formatted(node))
-                .orElse("partition %d has too few copies".formatted(first.id()));
+                .orElse("partition %d has too few replicas".formatted(first.id()));
     }
 
     private static NextRestart lagOf(

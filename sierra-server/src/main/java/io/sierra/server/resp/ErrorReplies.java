@@ -75,29 +75,26 @@ public final class ErrorReplies {
                                     + (length + " bytes, at most " + max));
             case DiskFull(var usable) ->
                     refused(
-                            "disk full, "
-                                    + usable
-                                    + " bytes are left; nothing was written,"
-                                    + " appends resume when there is room");
+                            "disk full, " + usable + " bytes are left; nothing was written, appends resume when disk space is available");
             case AllocationFailed(var bucket, var reason) ->
                     refused(
-                            ("bucket " + bucket + " gets no room on the disk: " + reason)
-                                    + "; nothing was written, appends resume when it does");
+                            ("bucket " + bucket + " cannot allocate disk space: " + reason)
+                                    + "; nothing was written, appends resume when disk space is available");
             case IndexingFailed(var bucket, var reason) ->
                     refused(
                             ("bucket " + bucket + " cannot write its indexes: " + reason)
-                                    + "; nothing was written, appends resume when it can");
+                                    + "; nothing was written, appends resume when the indexes can be written");
             case MemoryFull(var needed, var limit) ->
                     needed > limit
                             ? text(
                                     ErrorCode.ERR,
                                     ("command needs " + needed + " bytes of memory or more,")
-                                            + (" limits.memory_bytes is " + limit)
-                                            + " here; nothing was done")
+                                            + (" but limits.memory_bytes is " + limit)
+                                            + "; nothing was done")
                             : text(
                                     ErrorCode.MAILBOXFULL,
-                                    "limits.memory_bytes is used up: all clients together have "
-                                            + (limit + " bytes here; nothing was done, try again"));
+                                    "limits.memory_bytes is used up: all clients share "
+                                            + (limit + " bytes; nothing was done, try again"));
             case MailboxFull(var bucket) ->
                     text(
                             ErrorCode.MAILBOXFULL,
@@ -122,42 +119,40 @@ public final class ErrorReplies {
             case ListIncomplete(var bucket, var segments) ->
                     text(
                             ErrorCode.TRYAGAIN,
-                            ("the streams of bucket " + bucket + " are being listed: ")
+                            ("the stream list of bucket " + bucket + " is being built: ")
                                     + (segments + " segments are left; try again"));
             case WriteFailed(var bucket, var reason) ->
                     text(
                             ErrorCode.WRITEERR,
                             ("outcome unknown, bucket " + bucket)
-                                    + (" takes no more writes until a restart: " + reason)
-                                    + "; repeating with the same EVENT_ID after it is safe");
+                                    + (" rejects writes until the server restarts: " + reason)
+                                    + "; after the restart, you can safely retry with the same EVENT_ID");
             case WriteDelayed(var bucket) ->
                     text(
                             ErrorCode.WRITEERR,
-                            ("outcome unknown, the disk got full while bucket " + bucket)
-                                    + " wrote: it goes on when there is room;"
-                                    + " repeating with the same EVENT_ID is safe");
+                            ("outcome unknown, the disk became full while bucket " + bucket)
+                                    + " was writing: the write resumes when disk space is available; you can safely retry with the same EVENT_ID");
             case NoLeader(var partition) ->
                     text(
                             ErrorCode.TRYAGAIN,
                             ("partition " + partition + " has no leader:")
-                                    + " too few of its nodes are there, or have not agreed yet;"
-                                    + " nothing was done, try again");
+                                    + " no quorum, or an election is in progress; nothing was done, try again");
             case PartitionUnreachable(var partition) ->
                     text(
                             ErrorCode.TRYAGAIN,
                             ("partition " + partition + " is on other nodes,")
-                                    + " and none of them answers; nothing was done, try again");
+                                    + " and none of them is reachable; nothing was done, try again");
             case OutcomeUnknown(var partition) ->
                     text(
                             ErrorCode.UNKNOWN,
                             ("outcome unknown, partition " + partition + " has lost its leader;")
-                                    + " repeat with the same EVENT_ID, which is safe");
+                                    + " you can safely retry with the same EVENT_ID");
             case ReadFailed(var reason) -> text(ErrorCode.READERR, "read error: " + reason);
             case NoSuchSubscription() -> text(ErrorCode.NOTFOUND, "subscription not found");
             case TooManySubscriptions(var max) ->
                     text(
                             ErrorCode.ERR,
-                            "too many subscriptions: together they may have "
+                            "too many subscriptions: the limit for all subscriptions together is "
                                     + (max + " streams and partitions"));
             case ShuttingDown() ->
                     text(ErrorCode.ACTORSTOPPED, "server is shutting down; nothing was done");
@@ -208,9 +203,9 @@ public final class ErrorReplies {
     public static String ofMemberTimeout(String group, Duration timeout) {
         return text(
                 ErrorCode.TIMEOUT,
-                ("this member of the group '" + group + "' had events to acknowledge and sent no")
+                ("this member of consumer group '" + group + "' had unacknowledged events and sent no")
                         + (" command for " + timeout.toMillis() + " ms (group.member_timeout_ms),")
-                        + " so others get them: subscribe again, and send PING during long work");
+                        + " so its events were reassigned: subscribe again, and send PING during long work");
     }
 
     /** Text for a command that the engine has looked at without writing anything. */

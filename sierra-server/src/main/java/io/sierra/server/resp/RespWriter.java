@@ -187,7 +187,7 @@ public final class RespWriter {
 
     /** Ends the bytes that {@link #beginBytes} began. */
     private void endBytes(ByteBuffer filled, int lengthBytes) {
-        assert !filled.hasRemaining() : filled.remaining() + " bytes were not filled in";
+        assert !filled.hasRemaining() : filled.remaining() + " reserved bytes were not written";
         out.writerIndex(out.writerIndex() + lengthBytes);
     }
 

@@ -113,7 +113,7 @@ public final class Retention implements AutoCloseable {
     public void set(Rule rule, @Nullable String user) throws IOException, RetentionException {
         change("RuleSet", rules -> rules.with(rule), user);
         LOG.info(
-                "rule for {}: {}{}",
+                "retention policy for {} set to {}{}",
                 rule.pattern(),
                 rule.keep(),
                 rule.count() == 0 ? "" : " " + rule.count());
@@ -131,12 +131,12 @@ public final class Retention implements AutoCloseable {
             throw notFound(pattern);
         }
         change("RuleRemoved", rules -> rules.without(pattern), user);
-        LOG.info("the rule for {} is removed", pattern);
+        LOG.info("retention policy for {} removed", pattern);
     }
 
     private static RetentionException notFound(String pattern) {
         return new RetentionException(
-                "NOTFOUND there is no rule '%s': ERETAIN lists the rules".formatted(pattern));
+                "NOTFOUND no retention policy has the pattern '%s': ERETAIN without arguments lists the policies".formatted(pattern));
     }
 
     private void change(String eventName, UnaryOperator<Rules> change, @Nullable String user)
@@ -153,7 +153,7 @@ public final class Retention implements AutoCloseable {
             try {
                 var _ = stored.refresh();
             } catch (IOException | RetentionException e) {
-                LOG.debug("the rules are read later", e); // before the next order
+                LOG.debug("cannot read the retention policies, will retry", e); // before the next order
             }
             orders.awaitThoseUnderWay();
         }
@@ -211,10 +211,10 @@ public final class Retention implements AutoCloseable {
     public String lossBy(Rule rule, PolicyVisibility visibility)
             throws IOException, RetentionException {
         if (!rule.keep().hasCount()) {
-            return "no event would go by itself";
+            return "no event would expire automatically";
         }
         PolicyPreview preview = previewSet(rule, visibility);
-        return "%s%s of %s would go%s"
+        return "%s%s of %s would expire%s"
                 .formatted(
                         preview.isComplete() ? "" : "at least ",
                         counted(preview.events(), "event"),
@@ -255,7 +255,7 @@ public final class Retention implements AutoCloseable {
                     new Failure.InvalidArgument(String.valueOf(e.getMessage())));
         } catch (IOException e) {
             throw new RetentionException(
-                    "ERR the confirmation cannot be stored: " + e.getMessage());
+                    "ERR cannot store the clock confirmation: " + e.getMessage());
         }
     }
 

@@ -62,7 +62,7 @@ public record Rule(String pattern, Keep keep, long count) {
         }
         if (pattern.startsWith("$")) {
             throw new IllegalArgumentException(
-                    "pattern must not begin with $: such streams follow no rule");
+                    "pattern must not begin with $: retention policies do not apply to such streams");
         }
         if (name.contains("*")) {
             throw new IllegalArgumentException(
@@ -71,7 +71,7 @@ public record Rule(String pattern, Keep keep, long count) {
         }
         String problem = name.isEmpty() ? null : StreamId.problemWith(name.getBytes(UTF_8));
         if (problem != null) {
-            throw new IllegalArgumentException("pattern fits no stream: " + problem);
+            throw new IllegalArgumentException("pattern cannot match any stream id: " + problem);
         }
     }
 

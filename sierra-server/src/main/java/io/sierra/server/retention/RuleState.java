@@ -83,9 +83,9 @@ record RuleState(Rules rules, Map<String, Long> gone) {
                     json.skipChildren();
                 }
             }
-            throw new IOException("it has no rules");
+            throw new IOException("the event has no list of retention policies");
         } catch (IllegalArgumentException e) {
-            throw new IOException("it has a rule that this release does not know", e);
+            throw new IOException("the event has a retention policy that this release does not support", e);
         }
     }
 

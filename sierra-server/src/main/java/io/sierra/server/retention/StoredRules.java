@@ -129,7 +129,7 @@ final class StoredRules {
             if (changed.rules().all().size() > Rules.MAX_RULES) {
                 throw new RetentionException(
                         new Failure.InvalidArgument(
-                                "there may be %d rules at most: REMOVE one first"
+                                "the limit of %d retention policies is reached: REMOVE a policy first"
                                         .formatted(Rules.MAX_RULES)));
             }
             Failure failure = append(eventName, changed.encode(user), before.version);
@@ -139,7 +139,7 @@ final class StoredRules {
             }
             LockSupport.parkNanos(PAUSE_NANOS);
         }
-        throw new RetentionException("TRYAGAIN the rules are being changed elsewhere, try again");
+        throw new RetentionException("TRYAGAIN the retention policies are being changed concurrently, try again");
     }
 
     private @Nullable Failure append(String eventName, byte[] payload, long lastVersion) {

@@ -36,7 +36,7 @@ final class Trims {
             try {
                 asideSequences = aside.firstSequences();
             } catch (GroupException e) {
-                throw new RetentionException("groups cannot be read: " + e.getMessage());
+                throw new RetentionException("cannot read the consumer groups: " + e.getMessage());
             }
         }
         return asideSequences;

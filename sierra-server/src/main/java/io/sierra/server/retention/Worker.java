@@ -52,17 +52,17 @@ final class Worker {
         try {
             boolean hasMore = step.run();
             if (failures > QUIET_FAILURES) {
-                LOG.info("events expire again");
+                LOG.info("retention has resumed");
             }
             failures = 0;
             return hasMore;
         } catch (IOException | RetentionException | RuntimeException e) {
             if (failures++ == QUIET_FAILURES) {
                 LOG.warn(
-                        "events do not expire for now: {}",
+                        "retention is paused after repeated errors, will retry: {}",
                         e instanceof RuntimeException ? e.toString() : e.getMessage());
             }
-            LOG.debug("a step of {} has failed", thread.getName(), e);
+            LOG.debug("a retention step failed in thread {}", thread.getName(), e);
             return false;
         }
     }

@@ -69,7 +69,7 @@ final class CommandTableReader {
         List<T> list = new ArrayList<>();
         for (JsonToken next; (next = json.nextToken()) != JsonToken.END_ARRAY; ) {
             if (next == null) {
-                throw new IOException("the list is cut off");
+                throw new IOException("the list is truncated");
             }
             list.add(element.read());
         }

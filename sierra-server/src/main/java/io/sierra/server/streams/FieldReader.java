@@ -22,7 +22,7 @@ final class FieldReader {
     FieldReader(byte[] bytes, int format) throws IOException {
         if (bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) > format) {
             throw new IOException(
-                    "groups are stored in format %d, but this release reads %d: upgrade this node"
+                    "consumer groups are stored in format %d, but this release reads format %d: upgrade this node"
                             .formatted(Byte.toUnsignedInt(bytes[0]), format));
         }
         require(bytes.length > 0 && bytes[0] == format);

@@ -30,7 +30,7 @@ public interface GroupCall {
      * @return false if it has to be planned again instead
      */
     default boolean answer(Round round, Outcome outcome) throws IOException {
-        throw new IllegalStateException("there was no request");
+        throw new IllegalStateException("this call has not planned a request");
     }
 
     /** Answers without a request. The groups have all that was confirmed before the call began. */

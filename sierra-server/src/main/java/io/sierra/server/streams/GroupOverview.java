@@ -73,7 +73,7 @@ public final class GroupOverview {
                 var _ = look(stream, /* mostEntries= */ 0);
             }
         } catch (IOException | RuntimeException e) {
-            LOG.debug("streams with groups cannot be listed now", e);
+            LOG.debug("cannot list the streams that have consumer groups", e);
         }
         return groups.loaded();
     }

@@ -195,13 +195,13 @@ public final class StreamGroups implements AutoCloseable {
                             : 0;
             if (count > 0) {
                 LOG.info(
-                        "{} pending entries of stream {} are trimmed, and leave its groups",
+                        "removed {} trimmed entries of stream {} from the pending lists of its consumer groups",
                         count,
                         stream);
             }
         } catch (IOException | RefusedException e) {
             LOG.warn(
-                    "groups of stream {} may keep trimmed entries pending: {}",
+                    "cannot remove the trimmed entries of stream {} from the pending lists of its consumer groups: {}",
                     stream,
                     e.getMessage());
         }
@@ -238,7 +238,7 @@ public final class StreamGroups implements AutoCloseable {
         queues.values().forEach(StreamQueue::close);
         try {
             if (!threads.awaitTermination(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warn("requests of groups are still under way: {}", queues.keySet());
+                LOG.warn("shutdown timed out with consumer group requests in flight for these streams: {}", queues.keySet());
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

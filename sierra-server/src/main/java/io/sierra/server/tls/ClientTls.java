@@ -44,7 +44,7 @@ public final class ClientTls {
                     /* random= */ null);
             return new ClientTls(context);
         } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalStateException("this Java knows no TLS", e);
+            throw new IllegalStateException("this Java runtime does not support TLS", e);
         }
     }
 

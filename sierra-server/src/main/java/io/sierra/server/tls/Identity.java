@@ -46,15 +46,15 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
         for (X509Certificate other : chain) {
             if (belongTogether(key, other.getPublicKey())) {
                 throw certificateFile.problem(
-                        "the certificate of the key has to stand first in it: %s, and then %s"
+                        "the certificate that matches the private key must come first in the file: put %s before %s"
                                 .formatted(nameOf(other), nameOf(chain.getFirst())),
                         null);
             }
         }
         throw certificateFile.problem(
                 keyFile.equals(certificateFile)
-                        ? "the key in it is that of another certificate"
-                        : "%s = %s is the key of another certificate"
+                        ? "the private key in the file does not match the certificate"
+                        : "the private key in %s = %s does not match the certificate"
                                 .formatted(keyFile.setting(), keyFile.path()),
                 null);
     }
@@ -90,9 +90,9 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
             }
         } catch (IOException | GeneralSecurityException e) {
             throw file.problem(
-                    "it is neither PEM nor a PKCS#12 file that tls.password_file opens", e);
+                    "the file is neither PEM nor a PKCS#12 file that opens with the password in tls.password_file", e);
         }
-        throw file.problem("there is no private key in it", null);
+        throw file.problem("the file contains no private key", null);
     }
 
     /** Whether the public key verifies what the private one has signed. */

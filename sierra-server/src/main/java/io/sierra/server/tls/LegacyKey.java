@@ -48,7 +48,7 @@ final class LegacyKey {
             byte[] curve = read(CURVE, parts);
             return pkcs8(join(EC, curve), key);
         } catch (BufferUnderflowException e) {
-            throw new InvalidKeySpecException("the key ends too early", e);
+            throw new InvalidKeySpecException("the private key is truncated", e);
         }
     }
 
@@ -70,7 +70,7 @@ final class LegacyKey {
             length = in.getShort() & 0xffff;
         }
         if (found != tag || length > in.remaining()) {
-            throw new InvalidKeySpecException("the key has no element " + tag);
+            throw new InvalidKeySpecException("the private key lacks the ASN.1 element with tag " + tag);
         }
         byte[] content = new byte[length];
         in.get(content);

@@ -38,18 +38,18 @@ record PemFile(String setting, Path path, byte[] bytes) {
     /** Algorithms of the keys that the JDK can use for TLS. */
     private static final List<String> KEY_ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 
-    private static final String NO_KEY = "the key is damaged, or of an unknown kind";
+    private static final String NO_KEY = "the private key is corrupt or has an unsupported type";
 
     static PemFile read(String setting, Path path) throws TlsFileException {
         try {
             return new PemFile(setting, path, Files.readAllBytes(path));
         } catch (NoSuchFileException e) {
-            throw new TlsFileException(setting, path, "there is no such file", e);
+            throw new TlsFileException(setting, path, "no such file", e);
         } catch (AccessDeniedException e) {
             throw new TlsFileException(
                     setting,
                     path,
-                    "the user '%s' may not read it".formatted(System.getProperty("user.name")),
+                    "permission denied for the user '%s'".formatted(System.getProperty("user.name")),
                     e);
         } catch (IOException e) {
             throw new TlsFileException(setting, path, "the file cannot be read", e);
@@ -70,7 +70,7 @@ record PemFile(String setting, Path path, byte[] bytes) {
             }
         }
         if (certificates.isEmpty()) {
-            throw problem("there is no certificate in it", null);
+            throw problem("the file contains no certificate", null);
         }
         return certificates;
     }
@@ -81,7 +81,7 @@ record PemFile(String setting, Path path, byte[] bytes) {
                     CertificateFactory.getInstance("X.509")
                             .generateCertificate(new ByteArrayInputStream(decode(block)));
         } catch (GeneralSecurityException e) {
-            throw problem("a certificate in it is damaged", e);
+            throw problem("a certificate in the file is corrupt", e);
         }
     }
 
@@ -101,14 +101,13 @@ record PemFile(String setting, Path path, byte[] bytes) {
                 default -> {}
             }
         }
-        throw problem("there is no private key in it", null);
+        throw problem("the file contains no private key", null);
     }
 
     private PKCS8EncodedKeySpec legacyKey(MatchResult block) throws TlsFileException {
         if (block.group(2).contains(LEGACY_ENCRYPTION)) {
             throw problem(
-                    "the key is encrypted in an old way; `openssl pkcs8 -topk8 -in OLD -out NEW`"
-                            + " makes one that is understood",
+                    "the private key uses an unsupported legacy encryption; convert it with `openssl pkcs8 -topk8 -in OLD -out NEW`",
                     null);
         }
         try {
@@ -122,7 +121,7 @@ record PemFile(String setting, Path path, byte[] bytes) {
 
     private PKCS8EncodedKeySpec decrypt(byte[] encrypted, char[] password) throws TlsFileException {
         if (password.length == 0) {
-            throw problem("the key needs a password: set tls.password_file", null);
+            throw problem("the private key is encrypted: set tls.password_file", null);
         }
         try {
             EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encrypted);
@@ -136,7 +135,7 @@ record PemFile(String setting, Path path, byte[] bytes) {
                     info.getAlgParameters());
             return info.getKeySpec(cipher);
         } catch (IOException | GeneralSecurityException e) {
-            throw problem("tls.password_file does not open the key", e);
+            throw problem("the password in tls.password_file does not decrypt the private key", e);
         }
     }
 
@@ -147,7 +146,7 @@ record PemFile(String setting, Path path, byte[] bytes) {
             } catch (InvalidKeySpecException _) {
                 // The key may have another of these algorithms.
             } catch (GeneralSecurityException e) {
-                throw problem("the key cannot be used", e);
+                throw problem("the private key cannot be loaded", e);
             }
         }
         throw problem(NO_KEY, null);
@@ -169,7 +168,7 @@ record PemFile(String setting, Path path, byte[] bytes) {
         try {
             return Base64.getMimeDecoder().decode(block.group(2));
         } catch (IllegalArgumentException e) {
-            throw problem("it is damaged", e);
+            throw problem("the file is corrupt: invalid Base64", e);
         }
     }
 }

@@ -111,7 +111,7 @@ public final class TlsContext implements AutoCloseable {
                 loaded = load(files);
             } catch (TlsFileException | RuntimeException e) {
                 loaded = new Loaded(loaded.context, loaded.end, /* isCurrent= */ false);
-                LOG.warn("the old certificate is kept: {}", e.getMessage());
+                LOG.warn("cannot reload the TLS files, keeping the previous certificate: {}", e.getMessage());
             }
         }
     }
@@ -142,11 +142,11 @@ public final class TlsContext implements AutoCloseable {
     private static void tellOf(TlsFiles files, Instant end) {
         if (end.isBefore(Instant.now())) {
             LOG.warn(
-                    "clients will refuse the certificate in {}: it has ended at {}",
+                    "clients will reject the certificate in {}: it expired at {}",
                     files.certificate(),
                     end);
         } else {
-            LOG.info("certificate of {}, valid until {}", files.certificate(), end);
+            LOG.info("loaded the TLS certificate of {}, valid until {}", files.certificate(), end);
         }
     }
 

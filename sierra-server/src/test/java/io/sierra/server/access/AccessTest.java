@@ -196,6 +196,6 @@ final class AccessTest {
 
         assertThatExceptionOfType(IOException.class)
                 .isThrownBy(() -> open(new AccessOptions(null, file, null, false)))
-                .withMessage("cannot read the users: there is no file " + file);
+                .withMessage("cannot read the users file: no such file: " + file);
     }
 }

@@ -149,8 +149,8 @@ final class UserLinesTest {
                 "user alice ~* ~a; line 2: Error in ACL SETUSER modifier '~a': Adding a pattern"
                         + " after",
                 "user alice (+get ~a); line 2: Error in ACL SETUSER modifier '(+get': Selectors",
-                "alice on; line 2: it must begin with 'user <name>'",
-                "user default on; line 2: user default is there twice"
+                "alice on; line 2: the line must begin with 'user <name>'",
+                "user default on; line 2: user default is defined twice"
             })
     void parse_whatIsWrong_isNamedWithItsLine(String line, String problem) {
         assertThatExceptionOfType(RuleException.class)

@@ -139,7 +139,7 @@ final class ServerCommandTest {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
-                .startsWith("sierradb: 2 settings are wrong:\n")
+                .startsWith("sierradb: 2 invalid settings:\n")
                 .contains("network.client_address = x (--client-address): must be ")
                 .contains("node.count = 3 (--node-count): needs node.index");
         assertThat(calls).isEmpty();

@@ -79,7 +79,7 @@ final class WireDifferences {
         differ(
                 ROW_6,
                 "EMAPPEND <uuid> s E PARTITION_KEY <uuid>",
-                "INVALIDARG PARTITION_KEY is no option of EMAPPEND: its first argument is the key");
+                "INVALIDARG EMAPPEND has no PARTITION_KEY option: pass the partition key as the first argument");
         differ(
                 ROW_6,
                 "EMAPPEND <uuid> s E PAYLOAD",
@@ -242,7 +242,7 @@ final class WireDifferences {
                         + meant
                         + " instead of '"
                         + word
-                        + "'? A stream of that id has to come first, or to be in the setting"
+                        + "'? To use this word as a stream id, list that stream first or add the id to the setting"
                         + " stream.ids_like_options");
     }
 

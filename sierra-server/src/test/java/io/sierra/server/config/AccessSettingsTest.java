@@ -55,7 +55,7 @@ final class AccessSettingsTest {
                 .doesNotContain("topsecret");
 
         host.write("sierra.toml", "[access]\npassword = 12345");
-        assertThat(host.failure()).contains("must be a text in quotes").doesNotContain("12345");
+        assertThat(host.failure()).contains("must be a string in quotes").doesNotContain("12345");
 
         host.write("sierra.toml", "[access]\npassword = \"topsecret\"");
         assertThat(host.settings().access().password()).isEqualTo("topsecret");

@@ -67,10 +67,7 @@ final class ClusterSettingsTest {
         assertThat(host.settings().cluster()).isNull();
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "accepted, not used: cluster.keys (the node is alone),"
-                                + " network.cluster_address (the node is alone),"
-                                + " network.cluster_enabled (node.count says whether there is a"
-                                + " cluster), network.mdns (the node is alone)");
+                        "these settings have no effect: cluster.keys (applies only to clusters), network.cluster_address (applies only to clusters), network.cluster_enabled (node.count determines whether the server runs as a cluster), network.mdns (applies only to clusters)");
     }
 
     /** A file from the time of single nodes. */
@@ -98,9 +95,9 @@ final class ClusterSettingsTest {
         assertThat(cluster().replicationFactor()).isEqualTo(1);
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "replication.factor = 1 (%s): each event is on one node alone, and lost"
+                        "replication.factor = 1 (%s): each event is stored on only one node, and is lost"
                                         .formatted(host.working.resolve("sierra.toml"))
-                                + " with its disk");
+                                + " if that node's disk fails");
 
         host.flags.clear();
         assertThat(host.settings().cluster()).isNull();
@@ -166,8 +163,7 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.cluster_address = " + text + " (--cluster-address)",
-                                "must be the one address at which the other nodes reach this"
-                                        + " one"));
+                                "must be a specific address at which the other nodes can reach this node"));
     }
 
     @ParameterizedTest
@@ -180,18 +176,15 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.cluster_address = " + address + " (--cluster-address)",
-                                "other machines reach it, so it needs cluster.keys = FILE, which"
-                                        + " `sierradb cluster keys FILE` makes, the same on all"
-                                        + " nodes, or cluster.insecure = true if all who reach it"
-                                        + " may read and change everything"));
+                                "this address is reachable from other machines. Set cluster.keys = FILE (create the file with `sierradb cluster keys FILE` and copy it to all nodes), or set cluster.insecure = true to let anyone who can connect read and change all data"));
 
         host.flags.put("cluster.insecure", "true");
         assertThat(cluster().keys()).isNull();
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "cluster.insecure = true (--cluster-insecure): whoever reaches "
+                        "cluster.insecure = true (--cluster-insecure): anyone who can connect to "
                                 + address
-                                + " may read and change everything");
+                                + " can read and change all data");
 
         host.flags.put("cluster.keys", "keys");
         assertThat(cluster().keys()).isEqualTo(host.working.resolve("keys"));
@@ -235,15 +228,12 @@ final class ClusterSettingsTest {
         assertThat(cluster().multicast()).isFalse();
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "network.mdns = true (--mdns) finds nobody without"
-                                + " network.cluster_address: all nodes are on this machine");
+                        "network.mdns = true (--mdns) has no effect without network.cluster_address: all nodes must run on this machine");
 
         host.flags.put("network.cluster_address", "127.0.0.1:7000");
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "network.mdns = true (--mdns): whoever is in the network of"
-                                + " network.cluster_address can pass for a node, and so read and"
-                                + " change everything");
+                        "network.mdns = true (--mdns): anyone on the network of network.cluster_address can impersonate a node and read and change all data");
         assertThat(cluster().multicast()).isTrue();
         assertThat(cluster().peers()).isEmpty();
     }
@@ -257,9 +247,7 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.mdns = true (--mdns)",
-                                "lets everybody in the network past cluster.keys; use"
-                                        + " network.peers, the cluster addresses of all nodes,"
-                                        + " instead"));
+                                "cannot be combined with cluster.keys, because multicast is not authenticated; list the cluster addresses of all nodes in network.peers instead"));
     }
 
     @Test
@@ -269,8 +257,7 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.peers = node-a:7000 (--peers)",
-                                "needs network.cluster_address, at which these nodes reach this"
-                                        + " one"));
+                                "requires network.cluster_address, the address at which the peers reach this node"));
 
         host.flags.remove("network.peers");
         host.flags.put("network.cluster_address", "127.0.0.1:7000");
@@ -278,9 +265,7 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.cluster_address = 127.0.0.1:7000 (--cluster-address)",
-                                "needs network.peers, the cluster addresses of all nodes, or"
-                                        + " network.mdns = true, which finds those in the same"
-                                        + " network"));
+                                "requires network.peers (the cluster addresses of all nodes) or network.mdns = true (discovery on the local network)"));
     }
 
     @ParameterizedTest
@@ -315,8 +300,7 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "sync.policy = " + policy + " (SIERRA_SYNC_POLICY)",
-                                "must be always if node.count is more than 1: the nodes count on"
-                                        + " what each of them has on its disk"));
+                                "must be \"always\" if node.count is more than 1: replication requires each node to sync events to disk before it acknowledges them"));
     }
 
     @Test
@@ -326,7 +310,7 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "node.count = 3 (--node-count)",
-                                "needs node.index, which of the nodes this one is: 0 to 2"));
+                                "requires node.index, the index of this node: 0 to 2"));
 
         host.flags.put("node.index", "3");
         assertThat(host.failure())
@@ -337,6 +321,6 @@ final class ClusterSettingsTest {
     }
 
     private static String refusal(String setting, String reason) {
-        return "a setting is wrong:\n  " + setting + ": " + reason;
+        return "invalid setting:\n  " + setting + ": " + reason;
     }
 }

@@ -163,7 +163,7 @@ final class SettingsLoaderTest {
         host.write("sierra.toml", key + " = \"" + value + "\"");
 
         assertThat(host.failure())
-                .startsWith("a setting is wrong:\n  ")
+                .startsWith("invalid setting:\n  ")
                 .contains(
                         "%s = %s (%s): must be %s"
                                 .formatted(
@@ -182,7 +182,7 @@ final class SettingsLoaderTest {
         assertThat(host.failure())
                 .isEqualTo(
                         """
-                        5 settings are wrong:
+                        5 invalid settings:
                           bucket.count = 6 (SIERRA_BUCKET_COUNT): must not be more than \
                         partition.count, which is 5
                           threads.write = 4 (--threads-write): must divide bucket.count, which is \
@@ -202,7 +202,7 @@ final class SettingsLoaderTest {
         host.flags.put("network.client_address", "nowhere");
 
         assertThat(host.failure())
-                .startsWith("4 settings are wrong:")
+                .startsWith("4 invalid settings:")
                 .contains("bucket.count = -1 (", "sierra.toml)")
                 .contains("netwrok.client_address (", "did you mean network.client_address?")
                 .contains("sync.policy = seldom (SIERRA_SYNC_POLICY): must be always, ")
@@ -214,19 +214,19 @@ final class SettingsLoaderTest {
         "client_address, did you mean network.client_address?",
         "sync.interval, did you mean sync.interval_ms?",
         "dirr, did you mean dir?",
-        "bucket, 'it is a group of bucket.count, bucket.ids'",
+        "bucket, 'this is a section with the settings bucket.count, bucket.ids'",
     })
     void load_unknownKey_isRefusedWithAHint(String key, String hint) throws Exception {
         host.write("sierra.toml", key + " = 1");
 
-        assertThat(host.failure()).contains(key + " (", "there is no such key; " + hint);
+        assertThat(host.failure()).contains(key + " (", "unknown setting; " + hint);
     }
 
     @Test
     void load_keyThatResemblesNothing_isRefusedWithoutAHint() throws Exception {
         host.write("sierra.toml", "colour.of.the.sky = 1");
 
-        assertThat(host.failure()).endsWith("sierra.toml): there is no such key");
+        assertThat(host.failure()).endsWith("sierra.toml): unknown setting");
     }
 
     @Test
@@ -264,8 +264,7 @@ final class SettingsLoaderTest {
 
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "accepted, not used: heartbeat.interval_ms (when a node counts as gone is"
-                                + " fixed), segment.compression (events are stored as they are)");
+                        "these settings have no effect: heartbeat.interval_ms (the failure detection timeout is fixed), segment.compression (compression is not supported)");
     }
 
     @Test
@@ -287,14 +286,14 @@ final class SettingsLoaderTest {
     void load_typoInNodes_isRefused() throws Exception {
         host.write("sierra.toml", "[[nodes]]\nbucket.cuont = 1\n");
 
-        assertThat(host.failure()).contains("bucket.cuont (", "nodes[0]): there is no such key");
+        assertThat(host.failure()).contains("bucket.cuont (", "nodes[0]): unknown setting");
     }
 
     @Test
     void load_missingFile_isRefused() {
         host.configFile = Path.of("none.toml");
 
-        assertThat(host.failure()).contains("none.toml: there is no such file");
+        assertThat(host.failure()).contains("none.toml: no such file");
     }
 
     @Test

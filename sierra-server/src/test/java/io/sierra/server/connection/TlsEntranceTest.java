@@ -34,7 +34,7 @@ final class TlsEntranceTest {
         }
         try (TlsContext context = context(identity, identity.certificate())) {
             TlsEntrance only = new TlsEntrance(ADDRESS, /* isOnly= */ true, context);
-            assertThat(only.refusalWithout(NEAR)).startsWith("DENIED clients need a certificate");
+            assertThat(only.refusalWithout(NEAR)).startsWith("DENIED this server requires client certificates");
         }
     }
 

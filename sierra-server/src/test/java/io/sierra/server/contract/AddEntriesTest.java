@@ -33,7 +33,7 @@ class AddEntriesTest extends ServedTest<RealServer> {
             XADD s 1-2-3 a b | ERR Invalid stream ID specified as stream command argument
             XADD s 18446744073709551616-0 a b | ERR Invalid stream ID specified as stream command argument
             XADD s 9999999999999-0 a b | ERR The ID specified in XADD must be between 1970 and 2262, not 9999999999999 ms
-            XADD s 0-18446744073709551615 a b | ERR entries are counted without gaps: the next id is *-0
+            XADD s 0-18446744073709551615 a b | ERR entry ids must be consecutive: the next id is *-0
             XADD s MAXLEN -1 * a b | ERR The MAXLEN argument must be >= 0.
             XADD s MAXLEN ~ 客户 * a b | ERR value is not an integer or out of range
             XADD s MINID x * a b | ERR Invalid stream ID specified as stream command argument
@@ -43,19 +43,19 @@ class AddEntriesTest extends ServedTest<RealServer> {
             XADD s MAXLEN ~ 1 LIMIT -1 * a b | ERR The LIMIT argument must be >= 0.
             XADD s IDMP  1 * a b | ERR syntax error, IDMP requires a non-empty producer ID
             XADD s IDMP p 1 IDMP p 2 * a b | ERR syntax error, IDMP/IDMPAUTO specified multiple times
-            XADD s IDMPAUTO p * a b | ERR IDMPAUTO would drop every later entry with the same contents, because IDMP has no window here: use IDMP <producer> <id>
+            XADD s IDMPAUTO p * a b | ERR IDMPAUTO is not supported: IDMP ids never expire on this server, so every later entry with the same contents would be dropped; use IDMP <producer> <id>
             XADD s * name E payload p metadata m event_id 7 | INVALIDARG unexpected string: expected UUID after the field event_id
-            XADD s IDMP p 1 * name E payload p metadata m event_id 7 | INVALIDARG IDMP and the field event_id both give the id of the event: leave IDMP out
-            XADD $erased * a b | INVALIDARG stream $erased is a system stream: use EERASE
-            XSETID s 1-0 | ERR versions count by themselves
-            XCFGSET s IDMP-DURATION 1 | ERR IDMP has no window here
-            EVAL x 0 | ERR there are no scripts
-            evalsha x 0 | ERR there are no scripts
-            SCRIPT LOAD x | ERR there are no scripts
-            xdel s 1-0 | ERR entries stay: XACK is enough for a worker, XTRIM takes the oldest ones, EERASE erases contents for good
-            XDELEX s IDS 1 1-0 | ERR entries stay: XACK is enough for a worker, XTRIM takes the oldest ones, EERASE erases contents for good
-            XACKDEL s g IDS 1 1-0 | ERR entries stay: XACK is enough for a worker, XTRIM takes the oldest ones, EERASE erases contents for good
-            FLUSHDB | ERR unknown command 'FLUSHDB': ETRIM deletes one stream at a time; a test takes new stream ids, or a server of its own
+            XADD s IDMP p 1 * name E payload p metadata m event_id 7 | INVALIDARG IDMP and the field event_id both set the event id: omit IDMP
+            XADD $erased * a b | INVALIDARG stream $erased is the server's own: use EERASE
+            XSETID s 1-0 | ERR XSETID is not supported: the server assigns stream versions automatically
+            XCFGSET s IDMP-DURATION 1 | ERR XCFGSET is not supported: IDMP ids never expire on this server
+            EVAL x 0 | ERR scripting is not supported
+            evalsha x 0 | ERR scripting is not supported
+            SCRIPT LOAD x | ERR scripting is not supported
+            xdel s 1-0 | ERR deleting single entries is not supported: use XACK to acknowledge an entry, XTRIM to remove the oldest entries, or EERASE to erase contents permanently
+            XDELEX s IDS 1 1-0 | ERR deleting single entries is not supported: use XACK to acknowledge an entry, XTRIM to remove the oldest entries, or EERASE to erase contents permanently
+            XACKDEL s g IDS 1 1-0 | ERR deleting single entries is not supported: use XACK to acknowledge an entry, XTRIM to remove the oldest entries, or EERASE to erase contents permanently
+            FLUSHDB | ERR unknown command 'FLUSHDB': use ETRIM to delete one stream at a time; in tests, use new stream ids or a separate server
             """;
 
     @Override
@@ -115,13 +115,13 @@ class AddEntriesTest extends ServedTest<RealServer> {
     @Test
     void version_isACondition() throws IOException {
         assertThat(call("XADD s 0-1 a b"))
-                .isEqualTo("ERR entries are counted without gaps: the next id is *-0");
+                .isEqualTo("ERR entry ids must be consecutive: the next id is *-0");
         assertThat(call("XADD s 0-0 a b")).matches("\\d{13}-0");
         assertThat(call("XADD s 0-0 a b")).isEqualTo(TAKEN);
         assertThat(call("XADD s 0-1 a b")).endsWith("-1");
         assertThat(call("XADD s 0-1 a b")).isEqualTo(TAKEN);
         assertThat(call("XADD s 0-3 a b"))
-                .isEqualTo("ERR entries are counted without gaps: the next id is *-2");
+                .isEqualTo("ERR entry ids must be consecutive: the next id is *-2");
         assertThat(call("XADD s *-2 a b")).matches("\\d{13}-2");
     }
 

@@ -193,7 +193,7 @@ class GroupChangesTest {
     void window_isBounded() throws IOException {
         client.call("HELLO", "3");
         assertThat(client.call("EPSUB", "*", "WINDOW", "100001", "WITH", "GROUP", "g"))
-                .startsWith("-INVALIDARG window of a member of a group must be at most 100000");
+                .startsWith("-INVALIDARG WINDOW of a consumer group member must be at most 100000");
         assertThat(client.call("EPSUB", "*", "WINDOW", "100000", "WITH", "GROUP", "g"))
                 .startsWith("+");
     }

@@ -159,7 +159,7 @@ class GroupSetAsideTest {
         assertThat(done).containsExactly("客户@0", "b@0", "b@1", "größe@0");
         assertThat(diedOf).as("once among others, unless it came alone").hasSizeBetween(3, 4);
         assertThat(log.list.toString())
-                .containsOnlyOnce("3 members have ended with version 1 of the stream");
+                .containsOnlyOnce("3 members ended without acknowledging version 1 of stream");
 
         done.clear();
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);

@@ -223,12 +223,12 @@ class KeyViewTest extends ServedTest<RealServer> {
         "XRANGE s -, 'INVALIDARG unexpected end of input: expected id of an entry'",
         "XRANGE s - + 5, 'INVALIDARG unexpected string: expected end of input'",
         "XINFO HELPERS s, 'INVALIDARG unexpected string: expected STREAM, GROUPS or CONSUMERS'",
-        "XINFO CONSUMERS s, 'INVALIDARG unexpected end of input: expected name of a group'",
+        "XINFO CONSUMERS s, 'INVALIDARG unexpected end of input: expected group name'",
         "XINFO STREAM s FULL COUNT, 'INVALIDARG unexpected end of input: expected number after"
                 + " COUNT'",
         "XINFO STREAM s FULL 5, 'INVALIDARG unexpected string: expected end of input'",
-        "del s, 'ERR unknown command ''DEL'': ETRIM <stream_id> ALL deletes a stream'",
-        "SET a b, 'ERR unknown command ''SET'': there are only streams; EAPPEND appends an event'"
+        "del s, 'ERR unknown command ''DEL'': use ETRIM <stream_id> ALL to delete a stream'",
+        "SET a b, 'ERR unknown command ''SET'': this server stores only event streams; use EAPPEND to append an event'"
     })
     void whatIsWrong_isSaid(String command, String problem) throws IOException {
         assertThat(client.call(command.split(" "))).startsWith("-" + problem);

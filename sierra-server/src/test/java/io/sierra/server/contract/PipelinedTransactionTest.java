@@ -248,7 +248,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
 
         assertThat(reply.elements()).hasSize(count + 1);
         assertThat(reply.elements().get(0).isError()).isFalse();
-        assertThat(reply.elements().get(count).text()).startsWith("ERR no room for this reply: ");
+        assertThat(reply.elements().get(count).text()).startsWith("ERR reply too large: ");
         assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
     }
 

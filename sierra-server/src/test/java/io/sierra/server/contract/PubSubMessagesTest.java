@@ -182,8 +182,7 @@ class PubSubMessagesTest {
     void aPatternThatNoPartitionMatches_isRefused() throws IOException {
         assertThat(client.call("PSUBSCRIBE", "sierra:partition:x*"))
                 .isEqualTo(
-                        "-INVALIDARG channel 'sierra:partition:x*': no partition matches, their ids"
-                                + " are 0 to 31\r\n");
+                        "-INVALIDARG channel 'sierra:partition:x*' matches no partition: partition ids range from 0 to 31\r\n");
     }
 
     @Test

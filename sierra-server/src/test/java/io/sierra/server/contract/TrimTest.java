@@ -197,7 +197,7 @@ class TrimTest extends ServedTest<RealServer> {
                 .contains("stream_id IF_EXISTS ");
         call("MULTI");
         assertThat(line(append + "6 IF_EXISTS"))
-                .startsWith("-INVALIDARG IF_EXISTS is not for transactions");
+                .startsWith("-INVALIDARG IF_EXISTS is not allowed inside MULTI");
     }
 
     @Test
@@ -249,7 +249,7 @@ class TrimTest extends ServedTest<RealServer> {
                     ETRIM 客户-1 | -INVALIDARG unexpected end of input: expected KEEP, BEFORE or ALL
                     ETRIM 客户-1 KEEP -1 | -INVALIDARG unexpected string: expected number after KEEP
                     ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID or end of input
-                    DEL 客户-1 | -ERR unknown command 'DEL': ETRIM <stream_id> ALL deletes a stream for good
+                    DEL 客户-1 | -ERR unknown command 'DEL': use ETRIM <stream_id> ALL to delete a stream permanently
                     XTRIM nobody MAXLEN 0 | :0
                     XTRIM nobody MAXLEN 0 KEEPREF | :0
                     XTRIM 客户-1 MAXLEN | -ERR wrong number of arguments for 'xtrim' command

@@ -292,8 +292,8 @@ class UsersTest extends ServedTest<RealServer> {
     @CsvSource({
         "~* +@read +ecut +acl|setuser,   %6",
         "%R~* +@all -slowlog,            %6",
-        "~* +@read +ecut,                -NOPERM a backup has all streams in it",
-        "~order-* +@all,                 -NOPERM a backup has all streams in it",
+        "~* +@read +ecut,                -NOPERM a backup needs permission to read all streams",
+        "~order-* +@all,                 -NOPERM a backup needs permission to read all streams",
         "~* +@all -ecut,                 -NOPERM User alice has no permissions to run"
     })
     void backups_takeWhoSeesAllStreams(String rules, String answer) throws IOException {

@@ -119,7 +119,7 @@ class WireContractTest extends ServedTest<RealServer> {
             assertThat(error(request)).as(option).startsWith("INVALIDARG ");
         }
         assertThat(error("EMAPPEND", KEY, "s", "E", "PARTITION_KEY", KEY))
-                .startsWith("INVALIDARG PARTITION_KEY is no option of EMAPPEND");
+                .startsWith("INVALIDARG EMAPPEND has no PARTITION_KEY option");
         for (String option :
                 List.of(
                         "PAYLOAD |",

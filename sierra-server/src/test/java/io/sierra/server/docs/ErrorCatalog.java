@@ -67,7 +67,7 @@ final class ErrorCatalog {
                             Typical causes are an unknown command, a wrong number of arguments, a syntax error in a Redis command, and a `HELLO` that changes the protocol version while the connection has subscriptions.
 
                             After `ERR Protocol error` and `ERR max number of clients reached`, the server closes the connection.
-                            You can retry later if the server reports too many clients or too many wrong passwords.
+                            You can retry later if the server reports too many clients or too many failed logins.
                             """),
                     new Code(
                             "EXECABORT",

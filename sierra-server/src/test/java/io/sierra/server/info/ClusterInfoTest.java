@@ -83,7 +83,7 @@ final class ClusterInfoTest {
         cluster.copies = 2;
         cluster.voters = List.of(1);
         assertThat(section())
-                .contains("cluster_restart:interrupts, with fewer than 3 copies")
+                .contains("cluster_restart:interrupts, with fewer than 3 replicas")
                 .contains("cluster_partitions_with_few_copies:6\r\n");
     }
 

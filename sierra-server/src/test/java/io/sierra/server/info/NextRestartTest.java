@@ -50,12 +50,12 @@ final class NextRestartTest {
         assertThat(next()).isEqualTo("restart: wait, partition 2 has no leader");
         cluster.down = Set.of();
         cluster.conflicts = List.of(new Conflict(3, 18, 20));
-        assertThat(next()).isEqualTo("restart: wait, node 0 has events that others lack");
+        assertThat(next()).isEqualTo("restart: wait, node 0 has events that conflict with the other replicas");
         cluster.conflicts = List.of();
         cluster.voters = List.of(0, 1);
-        assertThat(next()).isEqualTo("restart: wait, partition 0 has too few copies");
+        assertThat(next()).isEqualTo("restart: wait, partition 0 has too few replicas");
         cluster.waitsFor = List.of(1);
-        assertThat(next()).isEqualTo("restart: wait, the cluster has not begun");
+        assertThat(next()).isEqualTo("restart: wait, the cluster has not formed yet");
     }
 
     /** Its partitions have other leaders by then. */
@@ -63,7 +63,7 @@ final class NextRestartTest {
     void of_nodeThatIsDownOrCannotWrite_waitsForIt() {
         List<ClusterStatus> all = answers(100, 100, 100);
         assertThat(NextRestart.of(all, all, Set.of(2), Contact::plain))
-                .hasToString("restart: wait, the disk of node 2 takes no entries");
+                .hasToString("restart: wait, node 2 cannot write to its disk");
         assertThat(next(all, all.subList(0, 2)))
                 .startsWith("restart: wait, node 2 does not answer at ");
         cluster.leaders = List.of(0, 1);
@@ -71,6 +71,6 @@ final class NextRestartTest {
         assertThat(next()).isEqualTo("restart: wait, node 2 is down");
         cluster.down = Set.of();
         cluster.refusals = List.of("", "", "its partition.count is 64 and not 32");
-        assertThat(next()).isEqualTo("restart: wait, node 2 cannot take part");
+        assertThat(next()).isEqualTo("restart: wait, node 2 is up but cannot take part in replication");
     }
 }

@@ -119,8 +119,7 @@ class RetainTest extends OneNodeTest {
 
         assertThat(calls.error("ERETAIN * EVENTS 10"))
                 .isEqualTo(
-                        "INVALIDARG pattern * is for all streams, and 7 events of 2 streams would"
-                                + " go: if that is meant, put ALL after it");
+                        "INVALIDARG pattern * matches all streams, and 7 events of 2 streams would expire: to confirm, add ALL after the pattern");
         assertThat(calls.error("ERETAIN * DAYS 30"))
                 .contains("30 events of 3 streams would go once they are 30 days old");
         assertThat(calls.error("ERETAIN * EVENTS 14")).contains("1 event of 1 stream would go");
@@ -149,13 +148,13 @@ class RetainTest extends OneNodeTest {
                         "CLOCK",
                         "expected time after CLOCK",
                         "x".repeat(256) + "* DAYS 1",
-                        "pattern fits no stream")
+                        "pattern cannot match any stream id")
                 .forEach((words, error) ->
                         assertThat(calls.error("ERETAIN " + words))
                                 .startsWith("INVALIDARG")
                                 .contains(error));
         assertThat(calls.error("ERETAIN größe* REMOVE"))
-                .startsWith("NOTFOUND there is no rule 'größe*'");
+                .startsWith("NOTFOUND no retention policy has the pattern 'größe*'");
         assertThat(calls.error("EXPIRE t-1 60")).contains("ERETAIN");
         calls.ok("MULTI");
         assertThat(calls.error("ERETAIN t-* DAYS 1")).contains("inside a transaction");

@@ -74,11 +74,11 @@ final class TlsContextTest {
         assertThat(load(server.certificate(), key, password).current().isServer()).isTrue();
         assertRefused(
                 new TlsFiles(server.certificate(), key, null, null),
-                "tls.key = %s: the key needs a password: set tls.password_file",
+                "tls.key = %s: the private key is encrypted: set tls.password_file",
                 key);
         assertRefused(
                 new TlsFiles(server.certificate(), key, wrong, null),
-                "tls.key = %s: tls.password_file does not open the key",
+                "tls.key = %s: the password in tls.password_file does not decrypt the private key",
                 key);
     }
 
@@ -115,7 +115,7 @@ final class TlsContextTest {
 
         assertRefused(
                 new TlsFiles(missing, server.key(), null, null),
-                "tls.certificate = %s: there is no such file",
+                "tls.certificate = %s: no such file",
                 missing);
         assertRefused(
                 new TlsFiles(directory, server.key(), null, null),
@@ -123,33 +123,32 @@ final class TlsContextTest {
                 directory);
         assertRefused(
                 new TlsFiles(text, server.key(), null, null),
-                "tls.certificate = %s: it is neither PEM nor a PKCS#12 file that tls.password_file"
-                        + " opens",
+                "tls.certificate = %s: the file is neither PEM nor a PKCS#12 file that opens with the password in tls.password_file",
                 text);
         assertRefused(
                 new TlsFiles(server.key(), null, null, null),
-                "tls.certificate = %s: there is no certificate in it",
+                "tls.certificate = %s: the file contains no certificate",
                 server.key());
         assertRefused(
                 new TlsFiles(server.certificate(), null, null, null),
-                "tls.certificate = %s: there is no private key in it",
+                "tls.certificate = %s: the file contains no private key",
                 server.certificate());
         assertRefused(
                 new TlsFiles(server.certificate(), text, null, null),
-                "tls.key = %s: there is no private key in it",
+                "tls.key = %s: the file contains no private key",
                 text);
         assertRefused(
                 new TlsFiles(server.certificate(), damaged, null, null),
-                "tls.key = %s: the key is damaged, or of an unknown kind",
+                "tls.key = %s: the private key is corrupt or has an unsupported type",
                 damaged);
         assertRefused(
                 new TlsFiles(server.certificate(), other.key(), null, null),
-                "tls.certificate = %s: tls.key = %s is the key of another certificate",
+                "tls.certificate = %s: the private key in tls.key = %s does not match the certificate",
                 server.certificate(),
                 other.key());
         assertRefused(
                 new TlsFiles(server.certificate(), server.key(), null, text),
-                "tls.client_authorities = %s: there is no certificate in it",
+                "tls.client_authorities = %s: the file contains no certificate",
                 text);
     }
 
@@ -163,8 +162,7 @@ final class TlsContextTest {
 
         assertRefused(
                 new TlsFiles(chain, server.key(), null, null),
-                "tls.certificate = %s: the certificate of the key has to stand first in it:"
-                        + " CN=server, and then CN=other",
+                "tls.certificate = %s: the certificate that matches the private key must come first in the file: put CN=server before CN=other",
                 chain);
     }
 

@@ -44,7 +44,7 @@ public final class EraseCommand implements ServerCommand {
                     PositionStreams.newestPositions(reader, streamId, order.key(), watermark);
             if (first == positions && last >= positions) {
                 throw Words.because(
-                        "event %d of stream %s%s; those before it can be erased"
+                        "event %d of stream %s%s; only earlier events can be erased"
                                 .formatted(positions, streamId, PositionStreams.STAYS));
             }
             return EraseOrder.of(

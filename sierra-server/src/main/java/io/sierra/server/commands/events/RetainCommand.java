@@ -81,7 +81,7 @@ public final class RetainCommand implements ServerCommand {
         if (rule != null && pattern.equals(Rule.EVERYTHING) && !isForAll) {
             return retention -> {
                 throw Words.because(
-                        "pattern * is for all streams, and %s: if that is meant, put ALL after it"
+                        "pattern * matches all streams, and %s: to confirm, add ALL after the pattern"
                                 .formatted(retention.lossBy(rule, visibility)));
             };
         }

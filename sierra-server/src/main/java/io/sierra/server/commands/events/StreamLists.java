@@ -82,7 +82,7 @@ public final class StreamLists {
                     ? countWithoutPending(utf8, by, context.reader(), ends)
                     : context.reader().countEvents(utf8, by, ends);
         } catch (CountRefusedException e) {
-            throw new RefusedException("ERR " + e.getMessage() + "; say more with PREFIX");
+            throw new RefusedException("ERR " + e.getMessage() + "; narrow the search with PREFIX");
         }
     }
 

@@ -98,7 +98,7 @@ public record StreamOrder(
     private void begin(Client client, Maker maker, BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
         if (StreamTrim.isReserved(streamId, key)) {
-            throw Words.because("stream " + streamId + " is the server's own");
+            throw Words.because("stream " + streamId + " is a system stream and cannot be erased or trimmed");
         }
         String user = client.access().userName();
         client.async()
@@ -196,7 +196,7 @@ public record StreamOrder(
                         });
         if (isThere && found[0] == null) {
             throw new RefusedException(
-                    "IDCONFLICT event " + given + " already exists and is another one");
+                    "IDCONFLICT event " + given + " already exists with other content");
         }
         return found[0];
     }

@@ -73,7 +73,7 @@ public sealed interface ChannelName {
                     : refused(options, "expected UTF-8");
         }
         if (options.partitionKey() != null) {
-            return refused(options, "pk= is an option of " + STREAM + "<stream id> only");
+            return refused(options, "pk= is allowed only with " + STREAM + "<stream id>");
         }
         return name.startsWith(PARTITION) ? partitions(options) : all(options);
     }

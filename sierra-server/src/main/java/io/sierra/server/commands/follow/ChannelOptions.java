@@ -116,11 +116,7 @@ final class ChannelOptions {
         for (String part : parts) {
             for (String option : ALL) {
                 if (isSlip(part, option)) {
-                    return "did you mean "
-                            + option
-                            + " instead of '"
-                            + cut(part)
-                            + "'? If the id ends so, put ?from=latest behind it";
+                    return "did you mean " + option + " instead of '" + cut(part) + "'? If this text is part of the stream id, append ?from=latest";
                 }
             }
         }

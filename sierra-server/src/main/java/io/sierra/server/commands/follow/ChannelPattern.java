@@ -69,7 +69,7 @@ public sealed interface ChannelPattern {
         }
         String problem = options.slip() == null ? options.problem() : options.slip();
         if (problem == null && options.partitionKey() != null) {
-            problem = "pk= is no option of patterns";
+            problem = "pk= is not allowed in a pattern";
         }
         return problem == null ? events(options) : refused(options, problem);
     }

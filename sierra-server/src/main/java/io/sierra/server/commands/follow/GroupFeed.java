@@ -310,9 +310,9 @@ final class GroupFeed implements Feed, GroupMember {
         endWith(
                 ErrorReplies.of(
                         new Failure.InvalidArgument(
-                                "the group '%s' was deleted, or has other NAMES or STREAMPREFIX"
+                                "consumer group '%s' was deleted, or its NAMES or STREAMPREFIX changed,"
                                                 .formatted(groupName)
-                                        + " since this node was cut off: subscribe again")));
+                                        + " while this node was disconnected from the cluster: subscribe again")));
     }
 
     @Override

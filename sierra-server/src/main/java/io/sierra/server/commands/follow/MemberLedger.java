@@ -193,7 +193,7 @@ final class MemberLedger {
 
     /** Notes the place of an event that is being sent. */
     synchronized void onSent(long cursor, int partitionId, long sequence) {
-        assert cursor == nextCursor : "cursor " + cursor + " in place of " + nextCursor;
+        assert cursor == nextCursor : "got cursor " + cursor + " instead of " + nextCursor;
         Partition partition = Objects.requireNonNull(reading.get(partitionId));
         if (unacknowledged.isEmpty()) {
             beginWait();

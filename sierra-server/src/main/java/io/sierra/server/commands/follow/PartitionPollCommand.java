@@ -11,7 +11,7 @@ import io.sierra.server.connection.Request;
 public final class PartitionPollCommand extends FollowCommand {
     @Override
     public String insteadInTransaction() {
-        return "; EPSCAN reads in one";
+        return "; use EPSCAN to read inside a transaction";
     }
 
     @Override

@@ -94,7 +94,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
                 succeed(page().encode(next));
             }
         } catch (RuntimeException | OutOfMemoryError e) {
-            LOG.warn("a poll failed", e);
+            LOG.warn("EREAD or EPREAD failed with an internal error", e);
             fail(ErrorReplies.of(new Failure.ReadFailed(String.valueOf(e.getMessage()))));
         } finally {
             releasePage();

@@ -12,7 +12,7 @@ import io.sierra.server.connection.Request;
 public final class PollCommand extends FollowCommand {
     @Override
     public String insteadInTransaction() {
-        return "; ESCAN reads in one";
+        return "; use ESCAN to read inside a transaction";
     }
 
     @Override

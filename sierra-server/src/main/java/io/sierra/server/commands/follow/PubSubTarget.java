@@ -70,7 +70,7 @@ sealed interface PubSubTarget {
     private static Refused noPartition(byte[] pattern, int partitionCount) {
         return new Refused(
                 new Failure.InvalidArgument(
-                        "channel '%s': no partition matches, their ids are 0 to %d"
+                        "channel '%s' matches no partition: partition ids range from 0 to %d"
                                 .formatted(
                                         new String(pattern, StandardCharsets.UTF_8),
                                         partitionCount - 1)));

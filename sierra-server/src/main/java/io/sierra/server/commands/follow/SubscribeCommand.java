@@ -30,10 +30,10 @@ public final class SubscribeCommand extends FollowCommand {
                 && all.partitions() instanceof PartitionSet.All) {
             if (all.window() > GroupFeed.MAX_WINDOW) {
                 throw Words.because(
-                        "window of a member of a group must be at most " + GroupFeed.MAX_WINDOW);
+                        "WINDOW of a consumer group member must be at most " + GroupFeed.MAX_WINDOW);
             }
             return ClientSubscriptions.request(group, all, client);
         }
-        throw Words.because("a group shares all partitions: expected EPSUB *");
+        throw Words.because("a consumer group always reads all partitions: use EPSUB *");
     }
 }

@@ -101,12 +101,12 @@ final class SubscriptionOptionWords {
 
     /** Takes the name of a group. */
     static String takeGroup(Words words) {
-        String name = words.takeText("name of a group");
+        String name = words.takeText("group name");
         try {
             var _ = Groups.streamOf(name);
             return name;
         } catch (IllegalArgumentException e) {
-            throw Words.because("no name of a group: " + e.getMessage());
+            throw Words.because("invalid group name: " + e.getMessage());
         }
     }
 
@@ -129,7 +129,7 @@ final class SubscriptionOptionWords {
         }
         if (RESERVED_KINDS.contains(kind.toLowerCase(Locale.ROOT))) {
             throw Words.because(
-                    "push kind '" + kind + "' is one that client libraries keep for Redis");
+                    "push kind '" + kind + "' is reserved by Redis client libraries: choose another name");
         }
         return kind;
     }

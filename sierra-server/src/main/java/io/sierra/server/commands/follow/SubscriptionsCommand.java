@@ -75,7 +75,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
                             + " WORKERS [n [stream]]");
         }
         if (!isPlain && !request.text(2).matches("\\d{1,9}")) {
-            throw new RefusedException("ERR POSITIONS must be a number of positions");
+            throw new RefusedException("ERR POSITIONS must be a non-negative integer");
         }
         int most = isPlain ? DEFAULT_POSITIONS : Integer.parseInt(request.text(2));
         client.async().beginBlocking(() -> find(limits, most, client));

@@ -79,7 +79,7 @@ final class UnreadablePartitions {
         failures.put(partitionId, seen);
         if (seen.isLasting() && !before.isLasting()) {
             LOG.warn(
-                    "group {}: a member cannot read partition {}, and goes on with the others: {}",
+                    "consumer group {}: a member cannot read partition {} and continues with its other partitions: {}",
                     groupName,
                     partitionId,
                     problem);

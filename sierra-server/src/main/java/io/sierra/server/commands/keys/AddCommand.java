@@ -107,7 +107,7 @@ public final class AddCommand implements ServerCommand {
             long next = actual.isEmpty() ? 0 : actual.streamVersion() + 1;
             return id.version() < next
                     ? TAKEN
-                    : "ERR entries are counted without gaps: the next id is *-" + next;
+                    : "ERR entry ids must be consecutive: the next id is *-" + next;
         }
 
         @Override

@@ -128,6 +128,6 @@ public final class ScanKeysCommand extends KeyCommand {
                 return sequence[0] * partitionCount + listed.partitionId() + 1;
             }
         }
-        throw new IOException("no event can be read of the streams before the next ones");
+        throw new IOException("cannot compute the SCAN cursor: no stream on this page has a readable event");
     }
 }

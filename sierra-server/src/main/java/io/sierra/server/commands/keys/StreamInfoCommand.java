@@ -90,7 +90,7 @@ public final class StreamInfoCommand extends KeyCommand {
     }
 
     private static Detail takeGroup(Words words, StreamGroups groups) {
-        String group = words.takeText("name of a group");
+        String group = words.takeText("group name");
         return ofGroups(
                 groups,
                 (stored, out) -> GroupInfo.consumers(stored, group, out),

@@ -55,12 +55,12 @@ final class ChannelPushFormat implements PushFormat {
 
     @Override
     public void caughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
-        throw new UnsupportedOperationException("nobody can ask a channel to tell of its end");
+        throw new UnsupportedOperationException("channels do not support caught-up messages");
     }
 
     @Override
     public void heartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
-        throw new UnsupportedOperationException("nobody can ask a channel for heartbeats");
+        throw new UnsupportedOperationException("channels do not support heartbeats");
     }
 
     private void begin(RespWriter out) {

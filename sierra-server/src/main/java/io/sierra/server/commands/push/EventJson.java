@@ -92,7 +92,7 @@ final class EventJson {
         try {
             generator = newGenerator();
         } catch (IOException e) {
-            throw new UncheckedIOException("memory cannot be written", e);
+            throw new UncheckedIOException("cannot write JSON to the output buffer", e);
         }
     }
 
@@ -127,7 +127,7 @@ final class EventJson {
             generator.writeString(problem);
             return end();
         } catch (IOException e) {
-            throw new UncheckedIOException("memory cannot be written", e);
+            throw new UncheckedIOException("cannot write JSON to the output buffer", e);
         }
     }
 

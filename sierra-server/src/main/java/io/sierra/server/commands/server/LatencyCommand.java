@@ -18,8 +18,7 @@ import java.util.TreeMap;
  */
 public final class LatencyCommand extends ImmediateCommand {
     private static final String NO_MONITOR =
-            "ERR there is no latency monitor: SLOWLOG GET has slow commands, LATENCY HISTOGRAM and"
-                    + " INFO latencystats have the times of all";
+            "ERR the latency monitor is not supported: use SLOWLOG GET for slow commands, and LATENCY HISTOGRAM or INFO latencystats for the latency of all commands";
 
     @Override
     protected void answer(Arguments request, Client client) {

@@ -13,9 +13,9 @@ final class Login {
     private static final String WRONG_PASSWORD =
             "WRONGPASS invalid username-password pair or user is disabled.";
     private static final String OTHER_USER =
-            "NOPERM the client has logged in as another user, who has to subscribe anew";
+            "NOPERM the client has logged in as another user: subscribe again";
     private static final String TOO_MANY =
-            "ERR too many wrong passwords came from this address, try again later";
+            "ERR too many failed logins from this address, try again later";
 
     private Login() {}
 

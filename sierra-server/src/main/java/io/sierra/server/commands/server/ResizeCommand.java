@@ -12,7 +12,7 @@ public final class ResizeCommand extends ImmediateCommand {
     protected void answer(Arguments request, Client client) {
         String nodes = request.text(1);
         if (!nodes.matches("\\d{1,9}")) {
-            throw new RefusedException("ERR N must be a number of nodes");
+            throw new RefusedException("ERR the number of nodes must be a positive integer");
         }
         int count = Integer.parseInt(nodes);
         client.async().beginBlocking(() -> resize(count, client));

@@ -15,7 +15,6 @@ public final class WatchCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {
         throw new RefusedException(
-                "ERR WATCH is not supported: EXPECTED_VERSION in an append makes the transaction"
-                        + " depend on what its stream has");
+                "ERR WATCH is not supported: to make a transaction conditional on a stream's version, use EXPECTED_VERSION in an append");
     }
 }

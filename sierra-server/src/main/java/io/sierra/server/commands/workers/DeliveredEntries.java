@@ -75,7 +75,7 @@ final class DeliveredEntries {
         }
         if (first + length > stream.end()) { // or it would count as gone
             throw new IOException(
-                    "this node does not see version " + first + " of " + stream.id() + " yet");
+                    "version " + first + " of stream " + stream.id() + " has not reached this node yet");
         }
         stream.visit(
                 first,

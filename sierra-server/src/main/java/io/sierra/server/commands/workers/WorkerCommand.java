@@ -80,7 +80,7 @@ abstract class WorkerCommand implements ServerCommand {
         StreamId stream = words.takeStreamId("stream id");
         if (!PendingStreams.canHaveGroups(stream)) {
             throw Words.because(
-                    "id of a stream with groups must be at most %d bytes in length, but got %d"
+                    "id of a stream with consumer groups must be at most %d bytes in length, but got %d"
                             .formatted(
                                     PendingStreams.MAX_STREAM_LENGTH_BYTES, stream.lengthBytes()));
         }
@@ -97,7 +97,7 @@ abstract class WorkerCommand implements ServerCommand {
         if (limits != null
                 && !(limits.sees(stream) && limits.mayAppendTo(PendingStreams.of(stream)))) {
             throw new RefusedException(
-                    "NOPERM No permissions to access a key: a worker has to read %s and append to %s"
+                    "NOPERM No permissions to access a key: a consumer needs permission to read %s and append to %s"
                             .formatted(stream, PendingStreams.of(stream)));
         }
         return stream;

@@ -133,6 +133,6 @@ final class StatusByTlsTest {
         assertEnd(
                 status("--address", PLAIN.getFirst(), "--wait"),
                 3,
-                "restart: unknown, node 1: reached by TLS only, use --tls");
+                "restart: unknown, node 1: accepts only TLS connections, use --tls");
     }
 }

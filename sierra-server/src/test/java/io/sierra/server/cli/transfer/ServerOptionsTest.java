@@ -104,7 +104,7 @@ final class ServerOptionsTest {
         assertThat(whyNot("--tls")).contains("not signed by a trusted authority", "--cacert");
         assertThat(whyNot("--cacert", trusted)).contains("certificate");
         assertThat(whyNot("--cacert", home.resolve("none").toString()))
-                .contains("--cacert = " + home.resolve("none") + ": there is no such file");
+                .contains("--cacert = " + home.resolve("none") + ": no such file");
         assertThat(whyNot("--tls", "--key", client.key().toString())).contains("--cert");
         assertThat(
                         whyNot(
@@ -112,6 +112,6 @@ final class ServerOptionsTest {
                                 client.certificate().toString(),
                                 "--key",
                                 identity.key().toString()))
-                .contains("is the key of another certificate");
+                .contains("does not match the certificate");
     }
 }

@@ -129,7 +129,7 @@ class ChannelNameTest {
                 "sierra:partition:1?x=1 | expected " + PartitionSetText.FORM,
                 "sierra:partition:1?pk="
                         + KEY
-                        + " | pk= is an option of sierra:stream:<stream id> only",
+                        + " | pk= is allowed only with sierra:stream:<stream id>",
                 "sierra:all?from= | expected number or latest after from=, but got ''",
                 "sierra:all?form=1 | expected from= or window= after '?'"
             })
@@ -164,7 +164,7 @@ class ChannelNameTest {
     void misspeltOptions_areRefusedWithWhatIsMeant(String options, String meant) {
         assertThat(refusal(utf8("sierra:stream:s?" + options)))
                 .startsWith("channel 'sierra:stream:s?" + options + "': did you mean " + meant)
-                .endsWith("If the id ends so, put ?from=latest behind it");
+                .endsWith("If this text is part of the stream id, append ?from=latest");
     }
 
     @Test

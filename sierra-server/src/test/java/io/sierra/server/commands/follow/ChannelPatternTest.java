@@ -74,14 +74,12 @@ class ChannelPatternTest {
                 "*?from=x | expected number or latest after from=, but got 'x'",
                 "sierra:stream:*?pk=x | expected partition key after pk=, but got 'x'",
                 "sierra:stream:*?pk=550e8400-e29b-41d4-a716-446655440000"
-                        + " | pk= is no option of patterns",
+                        + " | pk= is not allowed in a pattern",
                 "sierra:partition:*?window=x | expected number after window=, but got 'x'",
                 "sierra:strem:* | did you mean sierra:stream:<stream id>?",
                 "sierra:alls | did you mean sierra:all?",
-                "sierra:stream:*?form=0 | did you mean from= instead of 'form=0'? If the id ends"
-                        + " so, put ?from=latest behind it",
-                "sierra:*?form=0 | did you mean from= instead of 'form=0'? If the id ends so, put"
-                        + " ?from=latest behind it"
+                "sierra:stream:*?form=0 | did you mean from= instead of 'form=0'? If this text is part of the stream id, append ?from=latest",
+                "sierra:*?form=0 | did you mean from= instead of 'form=0'? If this text is part of the stream id, append ?from=latest"
             })
     void badValues_areRefused(String pattern, String problem) {
         ChannelPattern parsed = parse(pattern);

@@ -301,7 +301,7 @@ class SubscribeWordsTest {
             })
     void options_kindsOfLibraries_areRefused(String kind) {
         assertThat(refusal("ESUB s WITH PUSH " + kind))
-                .isEqualTo("push kind '" + kind + "' is one that client libraries keep for Redis");
+                .isEqualTo("push kind '" + kind + "' is reserved by Redis client libraries: choose another name");
     }
 
     @Test
