@@ -1,5 +1,6 @@
 package io.sierra.server;
 
+import io.sierra.server.config.internal.SettingValues;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.sierra.cluster.Node;
@@ -82,6 +83,18 @@ public final class SierraServer implements AutoCloseable {
             @Nullable TlsEntrance tls,
             RetentionOptions retention)
             throws IOException {
+        return start(node, options, access, tls, retention, SettingValues.NONE);
+    }
+
+    /** The same with the settings that {@code CONFIG GET} returns. Not public API. */
+    public static SierraServer start(
+            Node node,
+            FrontEndOptions options,
+            AccessOptions access,
+            @Nullable TlsEntrance tls,
+            RetentionOptions retention,
+            SettingValues settings)
+            throws IOException {
         CommandTable table = CommandTable.load();
         ServerMetrics metrics = new ServerMetrics(table.names(), options.eventLoops());
         AtomicInteger port = new AtomicInteger();
@@ -91,7 +104,7 @@ public final class SierraServer implements AutoCloseable {
         Groups groups = new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()));
 
         Commands commands =
-                new Commands(table, options, node::keyRule, facts, info, groups, retention);
+                new Commands(table, options, node::keyRule, facts, info, groups, retention, settings);
         ClientListener listener =
                 ClientListener.start(
                         node, options, Access.open(node, access, table), metrics, commands, tls);

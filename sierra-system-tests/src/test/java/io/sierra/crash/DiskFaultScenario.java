@@ -20,7 +20,7 @@ final class DiskFaultScenario {
     private static final String WRITE_FAILED =
             "WRITEERR outcome unknown, bucket 0 rejects writes until the server restarts";
     private static final String NO_ROOM =
-            "DBOPFAILED database operation failed: bucket 0 cannot allocate disk space";
+            "DBOPFAILED database operation failed: bucket 0 gets no room on the disk";
     private static final int EIO = 5;
     private static final int PATIENCE_SECONDS = 60;
     private static final int AFTERWARDS_MILLIS = 700;

@@ -1,5 +1,6 @@
 package io.sierra.client.test;
 
+import java.util.regex.Pattern;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.test.MemoryStore.Refusal;
 import io.sierra.protocol.id.PartitionKey;
@@ -25,6 +26,10 @@ final class Words {
     private static final long LAST_EVENT_MILLIS = Long.MAX_VALUE / 1_000_000;
     private static final BigInteger MAX_NUMBER =
             BigInteger.ONE.shiftLeft(64).subtract(BigInteger.ONE);
+
+    private static final int MAX_QUOTED_CHARACTERS = 64;
+    private static final Pattern TAG = Pattern.compile("\\{[^}]+}");
+    private static final Pattern UUID_FORM = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     private final List<byte[]> words = new ArrayList<>();
     private int next;
@@ -156,11 +161,25 @@ final class Words {
         try {
             return UUID.fromString(word);
         } catch (IllegalArgumentException e) {
-            throw new Refusal("INVALIDARG invalid " + expected);
+            throw new Refusal("INVALIDARG invalid %s: expected a UUID, but got '%s'".formatted(expected, shortened(word)));
         }
     }
 
+    private static String shortened(String word) {
+        String line = word.replaceAll("\\p{Cc}", " ");
+        return line.length() > MAX_QUOTED_CHARACTERS ? line.substring(0, MAX_QUOTED_CHARACTERS) + "..." : line;
+    }
+
     PartitionKey key() throws Refusal {
+        String word = next("partition key");
+        if (TAG.matcher(word).matches()) {
+            String tag = word.substring(1, word.length() - 1);
+            if (UUID_FORM.matcher(tag).matches()) { // as in the server, this is no tag
+                return PartitionKey.of(UUID.fromString(tag));
+            }
+            return MemoryStore.keyOf(word, /* named= */ null);
+        }
+        next--;
         return PartitionKey.of(uuid("partition key"));
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.server.commands;
 
+import io.sierra.server.config.internal.SettingValues;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.follow.ClientSubscription;
@@ -44,6 +45,7 @@ public final class Commands implements RequestHandler.Factory {
 
     private final WordOptions options;
     private final ServerFacts facts;
+    private final SettingValues settings;
     private final InfoReport info;
     private final Groups groups;
     private final StreamGroups streamGroups;
@@ -76,6 +78,20 @@ public final class Commands implements RequestHandler.Factory {
             InfoReport info,
             Groups groups,
             RetentionOptions retentionOptions) {
+        this(table, options, keyRule, facts, info, groups, retentionOptions, SettingValues.NONE);
+    }
+
+    /** The same with the settings that {@code CONFIG GET} returns. Not public API. */
+    public Commands(
+            CommandTable table,
+            FrontEndOptions options,
+            Supplier<KeyRule> keyRule,
+            ServerFacts facts,
+            InfoReport info,
+            Groups groups,
+            RetentionOptions retentionOptions,
+            SettingValues settings) {
+        this.settings = settings;
         this.table = table;
         this.options =
                 new WordOptions(options.strictVersioning(), options.idsLikeOptions(), keyRule);
@@ -111,6 +127,11 @@ public final class Commands implements RequestHandler.Factory {
     /** The descriptions of all commands. */
     public CommandTable table() {
         return table;
+    }
+
+    /** The settings that the server was started with. Not public API. */
+    public SettingValues settings() {
+        return settings;
     }
 
     /** Facts about the server. */

@@ -1,5 +1,7 @@
 package io.sierra.server.commands;
 
+import java.util.regex.Pattern;
+import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.protocol.command.Command.PartitionSelector;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.KeyRule;
@@ -36,6 +38,13 @@ public final class Words {
 
     /** Longest text of a time. */
     private static final int MAX_TIME_LENGTH_BYTES = 64;
+
+    /** Longest part of a word that an error quotes. */
+    private static final int MAX_QUOTED_LENGTH_BYTES = 64;
+
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
+
+    private static final String UUID_EXAMPLE = " (such as 550e8400-e29b-41d4-a716-446655440000)";
 
     private final CommandSpec command;
     private final Arguments request;
@@ -110,7 +119,24 @@ public final class Words {
     /** Refuses the request because of its next word, or because there is none. */
     public RefusedException unexpected(String expected) {
         String found = atEnd() ? "end of input" : request.kind(position).label();
-        return because("unexpected " + found + ": expected " + expected);
+        return because("unexpected " + found + ": expected " + expected + butGot());
+    }
+
+    /** Quotes the next word, as a suffix for an error; empty if it is neither text nor a number. */
+    private String butGot() {
+        byte[] word = peekWord();
+        if (word == null) {
+            return "";
+        }
+        if (!Utf8.isValid(word)) {
+            return ", but got bytes that are not valid UTF-8";
+        }
+        int length = Math.min(word.length, MAX_QUOTED_LENGTH_BYTES);
+        while (length < word.length && (word[length] & 0xC0) == 0x80) {
+            length--; // inside a character
+        }
+        String text = new String(word, 0, length, StandardCharsets.UTF_8);
+        return ", but got '" + CONTROL.matcher(text).replaceAll(" ") + (length < word.length ? "...'" : "'");
     }
 
     /** Refuses the request because of {@code problem}, which names the argument. */
@@ -250,7 +276,7 @@ public final class Words {
     public UUID takeUuid(String name) {
         UUID uuid = takeUuid();
         if (uuid == null) {
-            throw isUtf8() ? because("invalid " + name) : unexpected(name);
+            throw isUtf8() ? because("invalid " + name + ": expected a UUID" + UUID_EXAMPLE + butGot()) : unexpected(name);
         }
         return uuid;
     }
@@ -259,32 +285,52 @@ public final class Words {
     public UUID takeUuidAfter(String option) {
         UUID uuid = takeUuid();
         if (uuid == null) {
-            throw unexpected("UUID after " + option);
+            throw unexpected("UUID after " + option + UUID_EXAMPLE);
         }
         return uuid;
     }
 
     /** A mandatory partition key. */
     public PartitionKey takePartitionKey() {
-        UUID key = takeUuid();
+        PartitionKey key = takeKey();
         if (key == null) {
             throw isUtf8()
-                    ? because("invalid partition key: expected a UUID" + aboutKeys())
+                    ? because("invalid partition key: expected a UUID" + aboutKeys() + butGot())
                     : unexpected("partition key");
         }
-        return PartitionKey.of(key);
+        return key;
     }
 
     /** The mandatory key after the option {@code PARTITION_KEY}. */
     public PartitionKey takeOptionalKey() {
-        return PartitionKey.of(takeUuidAfter("PARTITION_KEY" + aboutKeys()));
+        PartitionKey key = takeKey();
+        if (key == null) {
+            throw unexpected("UUID after PARTITION_KEY" + aboutKeys());
+        }
+        return key;
+    }
+
+    /** An optional partition key, as a UUID or as a tag. */
+    private @Nullable PartitionKey takeKey() {
+        UUID uuid = takeUuid();
+        if (uuid != null) {
+            return PartitionKey.of(uuid);
+        }
+        PartitionKey ofTag = isText() ? TagKeys.parse(request.bytes(position)) : null;
+        if (ofTag != null) {
+            Failure problem = TagKeys.problemWith(keyRule);
+            if (problem != null) {
+                throw new RefusedException(problem);
+            }
+            position++;
+        }
+        return ofTag;
     }
 
     /** Hint where keys come from, to be put after what was expected. */
     private String aboutKeys() {
-        return ", such as partition_key in the reply to an append. A stream has its own if none is"
-                + " named"
-                + (keyRule == KeyRule.TAG ? "; {order-1} and {order-1}:payment share theirs" : "");
+        return " (such as partition_key in the reply to an append)"
+                + (keyRule == KeyRule.TAG ? " or a tag (such as {order-1})" : "");
     }
 
     /**
@@ -372,11 +418,11 @@ public final class Words {
         return number < 0 ? Long.MAX_VALUE : number;
     }
 
-    /** A mandatory partition, by key if it reads as a UUID, else by id. */
+    /** A mandatory partition, by key if it reads as a UUID or a tag, else by id. */
     public PartitionSelector takePartition() {
-        UUID key = takeUuid();
+        PartitionKey key = takeKey();
         if (key != null) {
-            return new PartitionSelector.ByKey(PartitionKey.of(key));
+            return new PartitionSelector.ByKey(key);
         }
         int before = position;
         if (takeNumber() && Long.compareUnsigned(number, MAX_PARTITION_ID) <= 0) {

@@ -1,5 +1,6 @@
 package io.sierra.server.config;
 
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -43,16 +44,22 @@ record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> node
      */
     static ConfigFile read(Path file) {
         JsonFactory format = formatOf(file);
-        try (JsonParser tokens = format.createParser(ConfigText.of(file))) {
-            return new ConfigReader(tokens, file).read();
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException(file + problemOf(e), e);
+        try {
+            return parse(format, ConfigText.of(file), file);
         } catch (NoSuchFileException e) {
             throw new IllegalArgumentException(file + ": no such file", e);
         } catch (AccessDeniedException e) {
             throw new IllegalArgumentException(file + ": permission denied", e);
         } catch (IOException e) {
             throw new IllegalArgumentException(file + ": cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    private static ConfigFile parse(JsonFactory format, String text, Path file) throws IOException {
+        try (JsonParser tokens = format.createParser(text)) {
+            return new ConfigReader(tokens, file).read();
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException(file + problemOf(e, text), e);
         }
     }
 
@@ -75,13 +82,15 @@ record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> node
     }
 
     /** Place and kind of a problem, to follow the file's name. */
-    private static String problemOf(JsonProcessingException e) {
+    private static String problemOf(JsonProcessingException e, String text) {
         if (e.getCause() instanceof MarkedYAMLException yaml && yaml.getProblemMark() != null) {
             // Jackson's own place is that of the last token that it understood.
             Mark mark = yaml.getProblemMark();
             return ", line %d, column %d: %s"
-                    .formatted(mark.getLine() + 1, mark.getColumn() + 1, yaml.getProblem());
+                    .formatted(mark.getLine() + 1, mark.getColumn() + 1, yaml.getProblem()) + UnusualCharacters.hintForLine(text, mark.getLine() + 1);
         }
-        return ConfigReader.place(e.getLocation()) + ": " + e.getOriginalMessage();
+        JsonLocation location = e.getLocation();
+        return ConfigReader.place(location) + ": " + e.getOriginalMessage()
+                + (location == null ? "" : UnusualCharacters.hintForLine(text, location.getLineNr()));
     }
 }

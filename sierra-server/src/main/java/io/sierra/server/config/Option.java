@@ -19,6 +19,11 @@ record Option<T>(String key, ValueType<T> type, String defaultText, String unuse
         return ENVIRONMENT_PREFIX + key.replace('.', '_').toUpperCase(Locale.ROOT);
     }
 
+    /** Whether the value must not appear in messages or replies. */
+    boolean isSecret() {
+        return equals(Options.ACCESS_PASSWORD);
+    }
+
     boolean isUsed() {
         return unused.isEmpty();
     }

@@ -43,7 +43,7 @@ final class OptionValues {
             problem(option, "is not a valid path in the file name encoding " + encoding + ": " + e.getReason());
         } catch (IllegalArgumentException e) {
             // The allowed values make clear what is wrong with the text.
-            problem(option, "must be " + type.allowed());
+            problem(option, "must be " + type.allowed() + UnusualCharacters.hintFor("the value", value.text()));
         }
     }
 
@@ -57,6 +57,12 @@ final class OptionValues {
         return (T) parsed.get(option);
     }
 
+    /** The value as it was written, or the default. */
+    String textOf(Option<?> option) {
+        RawValue value = raw.get(option.key());
+        return value == null ? option.defaultText() : value.text();
+    }
+
     /** Reports a problem with an option's value; the text follows key, value and origin. */
     void problem(Option<?> option, String text) {
         problems.add(describe(option) + ": " + text);
@@ -66,7 +72,7 @@ final class OptionValues {
     String describe(Option<?> option) {
         RawValue value =
                 raw.getOrDefault(option.key(), new RawValue(option.defaultText(), "default"));
-        String shown = option.equals(Options.ACCESS_PASSWORD) ? "(hidden)" : value.text();
+        String shown = option.isSecret() ? "(hidden)" : value.text();
         return option.key() + " = " + shown + " (" + value.origin() + ")";
     }
 

@@ -73,7 +73,7 @@ public final class SettingsLoader {
         return new ServerConfig(
                 settings,
                 loader.warnings,
-                Duration.ofSeconds(parsed.get(Options.ARCHIVE_GRACE_SECONDS)));
+                Duration.ofSeconds(parsed.get(Options.ARCHIVE_GRACE_SECONDS)), EffectiveValues.of(parsed, settings));
     }
 
     private ConfigFile readFile(@Nullable Path named, Map<String, String> flags) {
@@ -205,7 +205,7 @@ public final class SettingsLoader {
                 problems.add(
                         key
                                 + " (" + value.origin() + "): unknown setting"
-                                + hint(key, Options.ALL.keySet()));
+                                + UnusualCharacters.hintFor("the name", key) + hint(key, Options.ALL.keySet()));
             }
         });
     }

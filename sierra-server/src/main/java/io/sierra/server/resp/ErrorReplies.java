@@ -78,7 +78,7 @@ public final class ErrorReplies {
                             "disk full, " + usable + " bytes are left; nothing was written, appends resume when disk space is available");
             case AllocationFailed(var bucket, var reason) ->
                     refused(
-                            ("bucket " + bucket + " cannot allocate disk space: " + reason)
+                            ("bucket " + bucket + " gets no room on the disk: " + reason)
                                     + "; nothing was written, appends resume when disk space is available");
             case IndexingFailed(var bucket, var reason) ->
                     refused(

@@ -1,5 +1,6 @@
 package io.sierra.server.cli;
 
+import io.sierra.server.config.internal.SettingValues;
 import io.sierra.server.config.Settings;
 import io.sierra.server.config.internal.ServerConfig;
 import java.time.Duration;
@@ -11,6 +12,6 @@ final class Launches {
 
     static ServerLauncher.RunningServer launch(Settings settings) {
         return new NodeLauncher()
-                .launch(new ServerConfig(settings, List.of(), /* archiveGrace= */ Duration.ZERO));
+                .launch(new ServerConfig(settings, List.of(), /* archiveGrace= */ Duration.ZERO, SettingValues.NONE));
     }
 }

@@ -16,8 +16,10 @@ import java.util.Set;
 public final class Requests {
     /** Hint on a bad partition key. */
     public static final String ABOUT_KEYS =
-            ", such as partition_key in the reply to an append. A stream has its own if none is"
-                    + " named; {order-1} and {order-1}:payment share theirs";
+            " (such as partition_key in the reply to an append) or a tag (such as {order-1})";
+
+    /** Hint on a bad UUID. */
+    public static final String ABOUT_UUIDS = " (such as 550e8400-e29b-41d4-a716-446655440000)";
 
     /** Options of a server without settings. */
     public static final WordOptions DEFAULT =

@@ -112,7 +112,7 @@ class StreamCheckTest extends ServedTest<RealServer> {
         call("MULTI");
         call("ECHECK {shop}order empty");
         assertThat(call("EXEC"))
-                .startsWith("-EXECABORT INVALIDARG ECHECK is a condition for events of the same");
+                .startsWith("-EXECABORT INVALIDARG a transaction with ECHECK must append at least one event");
         assertThat(call("PING")).isEqualTo("+PONG\r\n");
     }
 

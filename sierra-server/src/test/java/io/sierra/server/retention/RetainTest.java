@@ -121,8 +121,8 @@ class RetainTest extends OneNodeTest {
                 .isEqualTo(
                         "INVALIDARG pattern * matches all streams, and 7 events of 2 streams would expire: to confirm, add ALL after the pattern");
         assertThat(calls.error("ERETAIN * DAYS 30"))
-                .contains("30 events of 3 streams would go once they are 30 days old");
-        assertThat(calls.error("ERETAIN * EVENTS 14")).contains("1 event of 1 stream would go");
+                .contains("30 events of 3 streams would expire once they are 30 days old");
+        assertThat(calls.error("ERETAIN * EVENTS 14")).contains("1 event of 1 stream would expire");
         assertThat(calls.ok("ERETAIN").elements()).hasSize(1);
     }
 

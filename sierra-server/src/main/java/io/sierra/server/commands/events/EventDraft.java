@@ -95,6 +95,7 @@ final class EventDraft {
         switch (option) {
             case EXPECTED_VERSION -> takeExpectedVersion(words);
             case TIMESTAMP -> words.takeEventTime(option);
+            case PARTITION_KEY -> words.takeOptionalKey();
             default -> words.takeUuidAfter(option);
         }
     }

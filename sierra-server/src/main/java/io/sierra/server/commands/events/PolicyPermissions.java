@@ -29,7 +29,9 @@ final class PolicyPermissions {
                                 pattern.substring(0, pattern.length() - 1).getBytes(UTF_8))
                         : user.mayAppendTo(StreamId.of(pattern));
         if (!isAllowed) {
-            throw new RefusedException(StreamOrder.NO_RIGHT);
+            throw new RefusedException(
+                    "%1$s: ERETAIN needs permission to append to every stream that matches %2$s (ACL rule ~%2$s)"
+                            .formatted(StreamOrder.NO_RIGHT, pattern));
         }
     }
 

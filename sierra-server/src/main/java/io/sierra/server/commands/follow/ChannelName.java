@@ -1,5 +1,6 @@
 package io.sierra.server.commands.follow;
 
+import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.command.Command.Subscribe;
@@ -75,7 +76,7 @@ public sealed interface ChannelName {
         if (options.partitionKey() != null) {
             return refused(options, "pk= is allowed only with " + STREAM + "<stream id>");
         }
-        return name.startsWith(PARTITION) ? partitions(options) : all(options);
+        return name.startsWith(PARTITION) ? partitions(options, keyRule) : all(options);
     }
 
     private static ChannelName stream(ChannelOptions options, KeyRule keyRule) {
@@ -90,11 +91,10 @@ public sealed interface ChannelName {
         }
         StreamId streamId = StreamId.ofUtf8(id);
         PartitionKey named = options.partitionKey();
-        Failure failure = StreamKeys.problemWith(keyRule, streamId, named);
+        Failure ofTag = options.isKeyOfTag() ? TagKeys.problemWith(keyRule) : null;
+        Failure failure = ofTag == null ? StreamKeys.problemWith(keyRule, streamId, named) : ofTag;
         if (failure != null) {
-            return failure instanceof Failure.InvalidArgument(var why)
-                    ? refused(options, why)
-                    : new Refused(failure);
+            return refused(options, failure);
         }
         PartitionKey key = StreamKeys.keyOf(keyRule, streamId, named);
         return new Events(
@@ -104,9 +104,16 @@ public sealed interface ChannelName {
                         ChannelOptions.JSON));
     }
 
-    private static ChannelName partitions(ChannelOptions options) {
-        String selector = options.name().substring(PARTITION.length());
-        PartitionSet partitions = PartitionSetText.parse(selector.getBytes(StandardCharsets.UTF_8));
+    private static ChannelName partitions(ChannelOptions options, KeyRule keyRule) {
+        byte[] selector = options.name().substring(PARTITION.length()).getBytes(StandardCharsets.UTF_8);
+        PartitionSet partitions = PartitionSetText.parse(selector);
+        if (partitions == null) {
+            partitions = PartitionSetText.parse(TagKeys.replaceIn(selector));
+            Failure problem = TagKeys.problemWith(keyRule);
+            if (partitions != null && problem != null) {
+                return refused(options, problem);
+            }
+        }
         return partitions == null
                 ? refused(options, "expected " + PartitionSetText.FORM)
                 : new Events(subscribe(partitions, options));
@@ -126,6 +133,12 @@ public sealed interface ChannelName {
     private static SubscribePartitions subscribe(PartitionSet partitions, ChannelOptions options) {
         return new SubscribePartitions(
                 partitions, Map.of(), options.from(), options.window(), ChannelOptions.JSON);
+    }
+
+    private static ChannelName refused(ChannelOptions options, Failure failure) {
+        return failure instanceof Failure.InvalidArgument(var why)
+                ? refused(options, why)
+                : new Refused(failure);
     }
 
     private static ChannelName refused(ChannelOptions options, String why) {

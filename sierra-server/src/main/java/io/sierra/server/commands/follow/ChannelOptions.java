@@ -1,5 +1,6 @@
 package io.sierra.server.commands.follow;
 
+import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.PartitionKey;
@@ -46,6 +47,7 @@ final class ChannelOptions {
     private @Nullable Start from;
     private @Nullable Long window;
     private @Nullable PartitionKey partitionKey;
+    private boolean isKeyOfTag;
     private @Nullable String problem;
     private @Nullable String slip;
 
@@ -100,6 +102,11 @@ final class ChannelOptions {
     /** The partition key; null if none is given. */
     @Nullable PartitionKey partitionKey() {
         return partitionKey;
+    }
+
+    /** Whether the partition key is given as a tag. */
+    boolean isKeyOfTag() {
+        return isKeyOfTag;
     }
 
     /** A refusal that names the channel. */
@@ -171,10 +178,10 @@ final class ChannelOptions {
             }
             default -> {
                 UUID uuid = UuidParser.parse(bytes);
-                if (uuid == null) {
+                partitionKey = uuid == null ? TagKeys.parse(bytes) : PartitionKey.of(uuid);
+                isKeyOfTag = uuid == null && partitionKey != null;
+                if (partitionKey == null) {
                     problem = "expected partition key after pk=, but got '" + cut(value) + "'";
-                } else {
-                    partitionKey = PartitionKey.of(uuid);
                 }
             }
         }

@@ -1,5 +1,8 @@
 package io.sierra.server.commands.follow;
 
+import io.sierra.server.connection.RefusedException;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.StreamStart;
@@ -64,6 +67,13 @@ final class SubscribeWords {
     SubscribePartitions takePartitions() {
         byte[] word = words.peekWord();
         PartitionSet partitions = word == null ? null : PartitionSetText.parse(word);
+        if (partitions == null && word != null) {
+            partitions = PartitionSetText.parse(TagKeys.replaceIn(word));
+            Failure problem = TagKeys.problemWith(words.options().keyRule().get());
+            if (partitions != null && problem != null) {
+                throw new RefusedException(problem);
+            }
+        }
         if (partitions == null) {
             throw words.unexpected(PartitionSetText.FORM);
         }
@@ -113,7 +123,7 @@ final class SubscribeWords {
             case FROM -> takeStart("", this::takeStreamPair);
             case WINDOW -> words.takePositiveNumber();
             case WITH -> new SubscriptionOptionWords(words).take();
-            default -> words.takeUuidAfter(option);
+            default -> words.takeOptionalKey();
         }
     }
 

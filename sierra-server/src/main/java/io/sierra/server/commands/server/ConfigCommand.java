@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code CONFIG GET|SET|RESETSTAT}: the few settings that libraries and tools ask Redis for. Those
+ * {@code CONFIG GET|SET|RESETSTAT}: the server's settings, and the few that libraries and tools ask Redis for. Those
  * of the slow log can be set, until the next start of the server.
  */
 public final class ConfigCommand extends ImmediateCommand {
@@ -62,6 +62,11 @@ public final class ConfigCommand extends ImmediateCommand {
         for (int i = 2; i < request.count(); i += 2) {
             String name = request.text(i).toLowerCase(Locale.ROOT);
             String value = i + 1 < request.count() ? request.text(i + 1) : "";
+            if (client.commands().settings().byKey().containsKey(name)) {
+                throw new RefusedException(
+                        "ERR CONFIG SET failed (possibly related to argument '%s') - can't set immutable config: change the configuration and restart the server"
+                                .formatted(request.text(i)));
+            }
             String problem = problemWith(name, value, request.text(i));
             if (problem != null) {
                 throw new RefusedException(problem);
@@ -130,6 +135,9 @@ public final class ConfigCommand extends ImmediateCommand {
         settings.put("proto-max-bulk-len", Integer.toString(options.respLimits().maxBulkBytes()));
         settings.put(SLOWER_THAN, Long.toString(frontEnd.slowLog().slowerThanMicros()));
         settings.put(MAX_LENGTH, Integer.toString(frontEnd.slowLog().maxLength()));
+        settings.putAll(client.commands().settings().byKey());
+        settings.replace("slowlog.slower_than_us", Long.toString(frontEnd.slowLog().slowerThanMicros()));
+        settings.replace("slowlog.max_length", Integer.toString(frontEnd.slowLog().maxLength()));
         return settings;
     }
 }

@@ -10,8 +10,9 @@ import java.util.List;
  *
  * @param warnings for the user, one line each
  * @param archiveGrace {@code archive.grace_seconds}
+ * @param values for {@code CONFIG GET}
  */
-public record ServerConfig(Settings settings, List<String> warnings, Duration archiveGrace) {
+public record ServerConfig(Settings settings, List<String> warnings, Duration archiveGrace, SettingValues values) {
     public ServerConfig {
         warnings = List.copyOf(warnings);
     }
