@@ -1,12 +1,12 @@
 package io.sierra.server;
 
-import io.sierra.server.config.internal.SettingValues;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.sierra.cluster.Node;
 import io.sierra.server.access.Access;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.commands.Commands;
+import io.sierra.server.config.internal.SettingValues;
 import io.sierra.server.connection.ClientListener;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.connection.FrontEndStatus;
@@ -104,7 +104,8 @@ public final class SierraServer implements AutoCloseable {
         Groups groups = new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()));
 
         Commands commands =
-                new Commands(table, options, node::keyRule, facts, info, groups, retention, settings);
+                new Commands(
+                        table, options, node::keyRule, facts, info, groups, retention, settings);
         ClientListener listener =
                 ClientListener.start(
                         node, options, Access.open(node, access, table), metrics, commands, tls);

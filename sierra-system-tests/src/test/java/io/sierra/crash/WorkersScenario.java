@@ -47,7 +47,9 @@ final class WorkersScenario {
 
     /** What a node logs when groups go on from other lists than they should have. */
     private static final Pattern DEFECT =
-            Pattern.compile("differs from the groups|groups go on without|changes in those events are skipped|the groups of stream");
+            Pattern.compile(
+                    "differs from the groups|groups go on without|changes in those events are"
+                            + " skipped|the groups of stream");
 
     private static final int MAX_PAUSE_MILLIS = 1_000;
     private static final int MAX_REST_MILLIS = 150;

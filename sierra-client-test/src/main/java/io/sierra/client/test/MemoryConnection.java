@@ -132,7 +132,8 @@ final class MemoryConnection {
                 MemoryAppend append = MemoryAppend.of(command, words);
                 if (!append.checks().isEmpty()) {
                     throw new Refusal(
-                            "INVALIDARG IF_EXISTS is not allowed inside MULTI: use ECHECK <stream_id> exists");
+                            "INVALIDARG IF_EXISTS is not allowed inside MULTI: use ECHECK"
+                                    + " <stream_id> exists");
                 }
                 transaction.appends.add(append);
             }
@@ -231,7 +232,10 @@ final class MemoryConnection {
         words.requireEnd();
         PartitionKey key = MemoryStore.keyOf(stream, named);
         if (MemoryErasure.OWN_STREAMS.contains(stream)) {
-            throw new Refusal("INVALIDARG stream " + stream + " is the server's own");
+            throw new Refusal(
+                    "INVALIDARG stream "
+                            + stream
+                            + " is a system stream and cannot be erased or trimmed");
         }
         MemoryErasure erasure =
                 store.ask(() -> Optional.ofNullable(order.give(key, id)))

@@ -1,6 +1,5 @@
 package io.sierra.client.test;
 
-import java.util.regex.Pattern;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.test.MemoryStore.Refusal;
 import io.sierra.protocol.id.PartitionKey;
@@ -15,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /** The words of a command in turn. Refuses what the server refuses by default. */
 final class Words {
@@ -29,7 +29,8 @@ final class Words {
 
     private static final int MAX_QUOTED_CHARACTERS = 64;
     private static final Pattern TAG = Pattern.compile("\\{[^}]+}");
-    private static final Pattern UUID_FORM = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+    private static final Pattern UUID_FORM =
+            Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     private final List<byte[]> words = new ArrayList<>();
     private int next;
@@ -161,13 +162,17 @@ final class Words {
         try {
             return UUID.fromString(word);
         } catch (IllegalArgumentException e) {
-            throw new Refusal("INVALIDARG invalid %s: expected a UUID, but got '%s'".formatted(expected, shortened(word)));
+            throw new Refusal(
+                    "INVALIDARG invalid %s: expected a UUID, but got '%s'"
+                            .formatted(expected, shortened(word)));
         }
     }
 
     private static String shortened(String word) {
         String line = word.replaceAll("\\p{Cc}", " ");
-        return line.length() > MAX_QUOTED_CHARACTERS ? line.substring(0, MAX_QUOTED_CHARACTERS) + "..." : line;
+        return line.length() > MAX_QUOTED_CHARACTERS
+                ? line.substring(0, MAX_QUOTED_CHARACTERS) + "..."
+                : line;
     }
 
     PartitionKey key() throws Refusal {

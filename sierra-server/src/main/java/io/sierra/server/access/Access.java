@@ -102,7 +102,8 @@ public final class Access implements AutoCloseable {
     public void warnOfOpenDoor(InetAddress address) {
         if (!isProtected && !address.isLoopbackAddress() && accounts.everybody().user().isOpen()) {
             LOG.warn(
-                    "no password is set and protected mode is off: every client that can connect may read and write all data (docs/operate/security.md)");
+                    "no password is set and protected mode is off: every client that can connect"
+                            + " may read and write all data (docs/operate/security.md)");
         }
     }
 

@@ -231,7 +231,8 @@ public final class AuthorizedReader implements EventReader {
 
     private static void requirePatience(int pages) throws IOException {
         if (pages > MAX_PAGES) {
-            throw new IOException("too many streams had to be scanned: narrow the search with PREFIX");
+            throw new IOException(
+                    "too many streams had to be scanned: narrow the search with PREFIX");
         }
         if (!LongRead.hasOwnThread()) {
             throw new ElsewhereException();

@@ -26,7 +26,8 @@ final class KeyedHash {
             mac.init(KEY);
             return HexFormat.of().formatHex(mac.doFinal(bytes));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java runtime lacks the required algorithm " + ALGORITHM, e);
+            throw new IllegalStateException(
+                    "this Java runtime lacks the required algorithm " + ALGORITHM, e);
         }
     }
 }

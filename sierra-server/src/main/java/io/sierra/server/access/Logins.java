@@ -101,7 +101,8 @@ public final class Logins implements AutoCloseable {
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         CompletableFuture<Boolean> earlier = underWay.putIfAbsent(guess, answer);
         if (earlier == null && !begin(guess, guesser, account, password, mark, answer)) {
-            logNowAndThen(address, name, "too many login attempts, so the password was not checked");
+            logNowAndThen(
+                    address, name, "too many login attempts, so the password was not checked");
             receiver.accept(new Outcome.TooMany());
             return;
         }

@@ -52,7 +52,8 @@ sealed interface PasswordHash {
             try {
                 return MessageDigest.getInstance("SHA-256").digest(bytes);
             } catch (GeneralSecurityException e) {
-                throw new IllegalStateException("this Java runtime lacks the required algorithm SHA-256", e);
+                throw new IllegalStateException(
+                        "this Java runtime lacks the required algorithm SHA-256", e);
             }
         }
     }
@@ -119,7 +120,8 @@ sealed interface PasswordHash {
             } catch (InvalidKeySpecException e) {
                 throw new IllegalArgumentException("cannot derive a key from the password", e);
             } catch (GeneralSecurityException e) {
-                throw new IllegalStateException("this Java runtime lacks the required algorithm PBKDF2", e);
+                throw new IllegalStateException(
+                        "this Java runtime lacks the required algorithm PBKDF2", e);
             } finally {
                 spec.clearPassword();
             }

@@ -401,7 +401,8 @@ final class StoredUsers implements UserStore {
 
     private static RuleException noFile() {
         return new RuleException(
-                "This server is not configured to use an ACL file (access.users_file): user accounts are kept in the store, and every change is saved immediately");
+                "This server is not configured to use an ACL file (access.users_file): user"
+                        + " accounts are kept in the store, and every change is saved immediately");
     }
 
     @Override

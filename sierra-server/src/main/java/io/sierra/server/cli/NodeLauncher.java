@@ -82,7 +82,8 @@ final class NodeLauncher implements ServerLauncher {
                     start(
                             settings,
                             node,
-                            SierraServer.start(node, frontEnd, access, tls, retention, config.values()));
+                            SierraServer.start(
+                                    node, frontEnd, access, tls, retention, config.values()));
             node.startScrub(scrubOptions(settings));
             node.startArchive(archiveOptions(settings.archive()), config.archiveGrace());
             return running;

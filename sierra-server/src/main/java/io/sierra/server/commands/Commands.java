@@ -1,9 +1,9 @@
 package io.sierra.server.commands;
 
-import io.sierra.server.config.internal.SettingValues;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.follow.ClientSubscription;
+import io.sierra.server.config.internal.SettingValues;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.FrontEnd;
 import io.sierra.server.connection.FrontEndOptions;

@@ -25,7 +25,8 @@ public final class Transaction {
             "EXECABORT Transaction discarded because of previous errors.";
 
     private static final String ONLY_CHECKS =
-            "EXECABORT INVALIDARG a transaction with ECHECK must append at least one event; to read the version of a stream, use ESVER";
+            "EXECABORT INVALIDARG a transaction with ECHECK must append at least one event; to read"
+                    + " the version of a stream, use ESVER";
 
     private final Client client;
     private final TransactionReply reply;

@@ -160,7 +160,10 @@ final class TransactionQueue {
                             "all events of a transaction need the same partition key, but stream "
                                     + (firstStream + " has " + first + " and stream ")
                                     + (stream + " has " + key)
-                                    + "; nothing was written. Use the same PARTITION_KEY in every append or the same {tag} in every stream id, or send the appends without a transaction (in redis-py: pipeline(transaction=False))");
+                                    + "; nothing was written. Use the same PARTITION_KEY in every"
+                                    + " append or the same {tag} in every stream id, or send the"
+                                    + " appends without a transaction (in redis-py:"
+                                    + " pipeline(transaction=False))");
             // Some libraries show only the reply to the command, others only that to EXEC.
             abort(ErrorReplies.ofTransaction(failure));
             throw new RefusedException(failure);

@@ -12,15 +12,19 @@ import org.jspecify.annotations.Nullable;
 final class UnknownCommand {
     private static final int MAX_LENGTH_BYTES = 128;
 
-    private static final String NO_VALUES = "this server stores only event streams; use EAPPEND to append an event";
+    private static final String NO_VALUES =
+            "this server stores only event streams; use EAPPEND to append an event";
 
-    private static final String BY_TRIM = "use ETRIM <stream_id> ALL to delete a stream permanently";
+    private static final String BY_TRIM =
+            "use ETRIM <stream_id> ALL to delete a stream permanently";
     private static final String BY_RULE =
             "use ERETAIN <stream_id|prefix*> DAYS <n> to expire old events";
     private static final String NO_FLUSH =
-            "use ETRIM to delete one stream at a time; in tests, use new stream ids or a separate server";
+            "use ETRIM to delete one stream at a time; in tests, use new stream ids or a separate"
+                    + " server";
     private static final String ENTRIES_STAY =
-            "ERR deleting single entries is not supported: use XACK to acknowledge an entry, XTRIM to remove the oldest entries, or EERASE to erase contents permanently";
+            "ERR deleting single entries is not supported: use XACK to acknowledge an entry, XTRIM"
+                    + " to remove the oldest entries, or EERASE to erase contents permanently";
     private static final String NO_SCRIPTS = "ERR scripting is not supported";
 
     /** Errors for commands that programs written for Redis's streams may send. */
@@ -29,7 +33,9 @@ final class UnknownCommand {
                     "XDEL", ENTRIES_STAY,
                     "XDELEX", ENTRIES_STAY,
                     "XACKDEL", ENTRIES_STAY,
-                    "XSETID", "ERR XSETID is not supported: the server assigns stream versions automatically",
+                    "XSETID",
+                            "ERR XSETID is not supported: the server assigns stream versions"
+                                    + " automatically",
                     "XCFGSET", "ERR XCFGSET is not supported: IDMP ids never expire on this server",
                     "EVAL", NO_SCRIPTS,
                     "EVALSHA", NO_SCRIPTS,

@@ -1,13 +1,12 @@
 package io.sierra.server.commands;
 
-import java.util.regex.Pattern;
-import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.protocol.command.Command.PartitionSelector;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.spec.CommandHelp;
@@ -20,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,7 +136,9 @@ public final class Words {
             length--; // inside a character
         }
         String text = new String(word, 0, length, StandardCharsets.UTF_8);
-        return ", but got '" + CONTROL.matcher(text).replaceAll(" ") + (length < word.length ? "...'" : "'");
+        return ", but got '"
+                + CONTROL.matcher(text).replaceAll(" ")
+                + (length < word.length ? "...'" : "'");
     }
 
     /** Refuses the request because of {@code problem}, which names the argument. */
@@ -276,7 +278,9 @@ public final class Words {
     public UUID takeUuid(String name) {
         UUID uuid = takeUuid();
         if (uuid == null) {
-            throw isUtf8() ? because("invalid " + name + ": expected a UUID" + UUID_EXAMPLE + butGot()) : unexpected(name);
+            throw isUtf8()
+                    ? because("invalid " + name + ": expected a UUID" + UUID_EXAMPLE + butGot())
+                    : unexpected(name);
         }
         return uuid;
     }

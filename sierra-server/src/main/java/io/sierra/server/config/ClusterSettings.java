@@ -90,7 +90,8 @@ final class ClusterSettings {
         if (values.get(Options.SYNC_POLICY) != SyncPolicy.ALWAYS) {
             values.problem(
                     Options.SYNC_POLICY,
-                    "must be \"always\" if node.count is more than 1: replication requires each node to sync events to disk before it acknowledges them");
+                    "must be \"always\" if node.count is more than 1: replication requires each"
+                            + " node to sync events to disk before it acknowledges them");
         }
     }
 
@@ -129,7 +130,10 @@ final class ClusterSettings {
         } else {
             values.problem(
                     Options.NETWORK_CLUSTER_ADDRESS,
-                    "this address is reachable from other machines. Set cluster.keys = FILE (create the file with `sierradb cluster keys FILE` and copy it to all nodes), or set cluster.insecure = true to let anyone who can connect read and change all data");
+                    "this address is reachable from other machines. Set cluster.keys = FILE (create"
+                        + " the file with `sierradb cluster keys FILE` and copy it to all nodes),"
+                        + " or set cluster.insecure = true to let anyone who can connect read and"
+                        + " change all data");
         }
     }
 
@@ -139,11 +143,13 @@ final class ClusterSettings {
         if (!isLocal && peers.isEmpty() && !multicast) {
             values.problem(
                     Options.NETWORK_CLUSTER_ADDRESS,
-                    "requires network.peers (the cluster addresses of all nodes) or network.mdns = true (discovery on the local network)");
+                    "requires network.peers (the cluster addresses of all nodes) or network.mdns ="
+                            + " true (discovery on the local network)");
         } else if (isLocal && !peers.stream().allMatch(ClusterAddress::isLoopback)) {
             values.problem(
                     Options.NETWORK_PEERS,
-                    "requires network.cluster_address, the address at which the peers reach this node");
+                    "requires network.cluster_address, the address at which the peers reach this"
+                            + " node");
         } else if (multicast) {
             checkMulticast(isLocal);
         }
@@ -158,7 +164,8 @@ final class ClusterSettings {
         } else if (values.get(Options.CLUSTER_KEYS).isPresent()) {
             values.problem(
                     Options.NETWORK_MDNS,
-                    "cannot be combined with cluster.keys, because multicast is not authenticated; list the cluster addresses of all nodes in network.peers instead");
+                    "cannot be combined with cluster.keys, because multicast is not authenticated;"
+                            + " list the cluster addresses of all nodes in network.peers instead");
         } else {
             warnings.add(
                     "%s: anyone on the network of network.cluster_address can impersonate a node"

@@ -1,7 +1,7 @@
 package io.sierra.server.config;
 
-import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.dataformat.toml.TomlFactory;
@@ -87,10 +87,15 @@ record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> node
             // Jackson's own place is that of the last token that it understood.
             Mark mark = yaml.getProblemMark();
             return ", line %d, column %d: %s"
-                    .formatted(mark.getLine() + 1, mark.getColumn() + 1, yaml.getProblem()) + UnusualCharacters.hintForLine(text, mark.getLine() + 1);
+                            .formatted(mark.getLine() + 1, mark.getColumn() + 1, yaml.getProblem())
+                    + UnusualCharacters.hintForLine(text, mark.getLine() + 1);
         }
         JsonLocation location = e.getLocation();
-        return ConfigReader.place(location) + ": " + e.getOriginalMessage()
-                + (location == null ? "" : UnusualCharacters.hintForLine(text, location.getLineNr()));
+        return ConfigReader.place(location)
+                + ": "
+                + e.getOriginalMessage()
+                + (location == null
+                        ? ""
+                        : UnusualCharacters.hintForLine(text, location.getLineNr()));
     }
 }

@@ -32,16 +32,19 @@ final class ListenerSettings {
         if (plain.isEmpty() && tls.isEmpty()) {
             values.problem(
                     Options.NETWORK_CLIENT_ADDRESS,
-                    "no client listener is enabled: set network.client_address or network.tls_address");
+                    "no client listener is enabled: set network.client_address or"
+                            + " network.tls_address");
         }
         if (tls.isPresent() && tls.equals(plain) && tls.get().port() != 0) {
             values.problem(
                     Options.NETWORK_TLS_ADDRESS,
-                    "must differ from network.client_address; to accept only TLS, set network.client_address to \"off\"");
+                    "must differ from network.client_address; to accept only TLS, set"
+                            + " network.client_address to \"off\"");
         }
         if (tls.isPresent() && values.get(Options.TLS_CERTIFICATE).isEmpty()) {
             values.problem(
-                    Options.TLS_CERTIFICATE, "must be set to a certificate file when network.tls_address is set");
+                    Options.TLS_CERTIFICATE,
+                    "must be set to a certificate file when network.tls_address is set");
         }
     }
 

@@ -40,10 +40,19 @@ final class OptionValues {
             parsed.put(option, type.parse(value.text()));
         } catch (InvalidPathException e) {
             String encoding = System.getProperty("sun.jnu.encoding");
-            problem(option, "is not a valid path in the file name encoding " + encoding + ": " + e.getReason());
+            problem(
+                    option,
+                    "is not a valid path in the file name encoding "
+                            + encoding
+                            + ": "
+                            + e.getReason());
         } catch (IllegalArgumentException e) {
             // The allowed values make clear what is wrong with the text.
-            problem(option, "must be " + type.allowed() + UnusualCharacters.hintFor("the value", value.text()));
+            problem(
+                    option,
+                    "must be "
+                            + type.allowed()
+                            + UnusualCharacters.hintFor("the value", value.text()));
         }
     }
 

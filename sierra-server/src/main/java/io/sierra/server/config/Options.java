@@ -41,8 +41,7 @@ final class Options {
     /** Largest size that one Java array and one frame hold comfortably. */
     private static final long MAX_BUFFER = GIB;
 
-    private static final String CATCH_UP =
-            "a node catches up from the log of another node";
+    private static final String CATCH_UP = "a node catches up from the log of another node";
     private static final String HEARTBEAT = "the failure detection timeout is fixed";
     private static final String GROUP_COMMIT =
             "appends that arrive during a sync are batched automatically";
@@ -171,11 +170,7 @@ final class Options {
     static final Option<Optional<Integer>> PARTITION_COUNT =
             option("partition.count", autoOr(integer(1, MAX_COUNT, "")), AUTO);
     static final Option<List<Integer>> PARTITION_IDS =
-            unused(
-                    "partition.ids",
-                    ids(),
-                    "",
-                    "partitions are assigned to nodes automatically");
+            unused("partition.ids", ids(), "", "partitions are assigned to nodes automatically");
 
     static final Option<Optional<Integer>> REPLICATION_FACTOR =
             option("replication.factor", autoOr(integer(1, 255, "copies")), AUTO);

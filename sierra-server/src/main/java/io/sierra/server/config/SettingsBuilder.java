@@ -100,7 +100,8 @@ final class SettingsBuilder {
                 && get(Options.ACCESS_PASSWORD).isPresent()) {
             values.problem(
                     Options.ACCESS_USERS_FILE,
-                    "must not be set together with access.password: the users file sets the password of the default user");
+                    "must not be set together with access.password: the users file sets the"
+                            + " password of the default user");
         }
     }
 

@@ -12,9 +12,7 @@ public final class SettingsException extends Exception {
 
     private static String text(List<String> problems) {
         String head =
-                problems.size() == 1
-                        ? "invalid setting:"
-                        : problems.size() + " invalid settings:";
+                problems.size() == 1 ? "invalid setting:" : problems.size() + " invalid settings:";
         return head + "\n  " + String.join("\n  ", problems);
     }
 }

@@ -73,7 +73,8 @@ public final class SettingsLoader {
         return new ServerConfig(
                 settings,
                 loader.warnings,
-                Duration.ofSeconds(parsed.get(Options.ARCHIVE_GRACE_SECONDS)), EffectiveValues.of(parsed, settings));
+                Duration.ofSeconds(parsed.get(Options.ARCHIVE_GRACE_SECONDS)),
+                EffectiveValues.of(parsed, settings));
     }
 
     private ConfigFile readFile(@Nullable Path named, Map<String, String> flags) {
@@ -204,8 +205,11 @@ public final class SettingsLoader {
             if (!Options.ALL.containsKey(key)) {
                 problems.add(
                         key
-                                + " (" + value.origin() + "): unknown setting"
-                                + UnusualCharacters.hintFor("the name", key) + hint(key, Options.ALL.keySet()));
+                                + " ("
+                                + value.origin()
+                                + "): unknown setting"
+                                + UnusualCharacters.hintFor("the name", key)
+                                + hint(key, Options.ALL.keySet()));
             }
         });
     }
@@ -234,7 +238,9 @@ public final class SettingsLoader {
                         .map(option ->
                                 option.key()
                                         + " ("
-                                        + (option.isUsed() ? "applies only to clusters" : option.unused())
+                                        + (option.isUsed()
+                                                ? "applies only to clusters"
+                                                : option.unused())
                                         + ")")
                         .collect(Collectors.joining(", "));
         if (!keys.isEmpty()) {

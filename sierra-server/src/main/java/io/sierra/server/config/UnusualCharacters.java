@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 /** Names the invisible and typographic characters that come with text copied from a document. */
 final class UnusualCharacters {
     /** Quoted strings and comments, in which every character is allowed. */
-    private static final Pattern FREE_TEXT = Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|'[^']*+'|#.*");
+    private static final Pattern FREE_TEXT =
+            Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|'[^']*+'|#.*");
 
     private UnusualCharacters() {}
 

@@ -45,7 +45,9 @@ public final class ClientAccess {
 
     /** Names the three ways out in one sentence. */
     private static final String PROTECTED =
-            "DENIED this server has no password, so it accepts only local clients: set a password (access.password), listen only on loopback (--client-address 127.0.0.1:9090), or allow all clients (access.protected_mode = false).";
+            "DENIED this server has no password, so it accepts only local clients: set a password"
+                + " (access.password), listen only on loopback (--client-address 127.0.0.1:9090),"
+                + " or allow all clients (access.protected_mode = false).";
 
     private final Access access;
     private final boolean isTrusted;

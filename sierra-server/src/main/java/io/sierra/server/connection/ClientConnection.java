@@ -706,7 +706,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Ends the connection. Only a client that reads its replies can be told why. */
     @SuppressWarnings("FutureReturnValueIgnored") // nobody is left who would want to know
     private void onMemoryExceeded(boolean becauseOfReplies) {
-        LOG.debug("closing connection {}: client buffers have reached limits.memory_bytes", session.id());
+        LOG.debug(
+                "closing connection {}: client buffers have reached limits.memory_bytes",
+                session.id());
         if (becauseOfReplies) {
             channel.close();
         } else {

@@ -172,7 +172,9 @@ public final class ClientListener implements AutoCloseable {
             connection.shutDownSoon();
         }
         if (!clients.newCloseFuture().awaitUninterruptibly(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-            LOG.warn("shutdown timed out: closing {} connections with unanswered commands", clients.size());
+            LOG.warn(
+                    "shutdown timed out: closing {} connections with unanswered commands",
+                    clients.size());
         }
         clients.close().awaitUninterruptibly();
         seconds.cancel(false);

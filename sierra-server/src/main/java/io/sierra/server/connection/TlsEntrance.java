@@ -18,10 +18,12 @@ public record TlsEntrance(InetSocketAddress address, boolean isOnly, TlsContext 
             return null;
         }
         if (context.asksForCertificates()) {
-            return "DENIED this server requires client certificates (tls.client_authorities), which the console does not support";
+            return "DENIED this server requires client certificates (tls.client_authorities), which"
+                    + " the console does not support";
         }
         return client instanceof InetSocketAddress from && from.getAddress().isLoopbackAddress()
                 ? null
-                : "DENIED this server requires TLS for remote clients: open the console on the server's machine, or through an SSH tunnel (ssh -L)";
+                : "DENIED this server requires TLS for remote clients: open the console on the"
+                        + " server's machine, or through an SSH tunnel (ssh -L)";
     }
 }

@@ -19,7 +19,10 @@ final class TlsFailures extends ChannelInboundHandlerAdapter {
                         ? cause.getCause()
                         : cause;
         if (reason instanceof SSLException) {
-            LOG.debug("TLS connection with {} failed: {}", context.channel().remoteAddress(), reason.getMessage());
+            LOG.debug(
+                    "TLS connection with {} failed: {}",
+                    context.channel().remoteAddress(),
+                    reason.getMessage());
             context.close();
         } else {
             context.fireExceptionCaught(cause);

@@ -171,7 +171,8 @@ final class GroupStream {
         event.copyPayload(payload, 0);
         Group state = payload.length == 0 ? null : GroupText.read(payload);
         if (state != null && state.partitions().size() != partitions) {
-            throw new IOException("the checkpoint does not have exactly " + partitions + " partitions");
+            throw new IOException(
+                    "the checkpoint does not have exactly " + partitions + " partitions");
         }
         return state;
     }
@@ -214,7 +215,8 @@ final class GroupStream {
     }
 
     static GroupException tooManyChanges() {
-        return new GroupException("TRYAGAIN the consumer group is being changed concurrently, try again");
+        return new GroupException(
+                "TRYAGAIN the consumer group is being changed concurrently, try again");
     }
 
     private @Nullable Failure write(@Nullable Group changed) {

@@ -314,7 +314,10 @@ public final class Groups implements AutoCloseable {
         threads.shutdown();
         try {
             if (!threads.awaitTermination(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warn("shutdown timed out before the latest acknowledgements of these consumer groups were stored: {}", joined.keySet());
+                LOG.warn(
+                        "shutdown timed out before the latest acknowledgements of these consumer"
+                                + " groups were stored: {}",
+                        joined.keySet());
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

@@ -149,7 +149,8 @@ final class LocalGroup {
                             : known.without(this::isGone);
             if (!group.admits(member.filter())) {
                 throw new GroupException(
-                        "ERR all members of a consumer group must use the same NAMES and STREAMPREFIX; this group uses "
+                        "ERR all members of a consumer group must use the same NAMES and"
+                                + " STREAMPREFIX; this group uses "
                                 + group.filter());
             }
             if (stream.wrote(group.with(presence.stateOf(member), member.filter()))) {
@@ -191,7 +192,9 @@ final class LocalGroup {
             unlogged.retainAll(group.waiting());
             for (AsideStream aside : unlogged) {
                 LOG.warn(
-                        "{}: {} members ended without acknowledging version {} of stream {}; this event and the later events of the stream are parked until EGROUP RETRY or SKIP",
+                        "{}: {} members ended without acknowledging version {} of stream {}; this"
+                            + " event and the later events of the stream are parked until EGROUP"
+                            + " RETRY or SKIP",
                         stream.streamId(),
                         group.maxDeliveries(),
                         aside.version(),
@@ -296,7 +299,8 @@ final class LocalGroup {
                 member.giveUp(group.toHandOver(member.id()));
             } else if (group != null && timedOut.containsKey(member)) {
                 LOG.warn(
-                        "{}: member {} timed out after {} ms without an acknowledgement or command; its events are reassigned to the other members",
+                        "{}: member {} timed out after {} ms without an acknowledgement or command;"
+                                + " its events are reassigned to the other members",
                         stream.streamId(),
                         timedOut.get(member),
                         timeout.length().toMillis());
@@ -320,7 +324,10 @@ final class LocalGroup {
             return true;
         } catch (GroupException | IOException | RuntimeException e) {
             if (!hasSaid) {
-                LOG.warn("cannot update the consumer group state in {}: {}", stream.streamId(), e.getMessage());
+                LOG.warn(
+                        "cannot update the consumer group state in {}: {}",
+                        stream.streamId(),
+                        e.getMessage());
             }
             hasSaid = true;
         }

@@ -14,7 +14,8 @@ public record Contact(String address, String obstacle) {
     public static Contact plain(Member node) {
         boolean isTls =
                 !node.tlsAddress().isEmpty() && node.tlsAddress().equals(node.clientAddress());
-        return new Contact(node.clientAddress(), isTls ? "accepts only TLS connections, use --tls" : "");
+        return new Contact(
+                node.clientAddress(), isTls ? "accepts only TLS connections, use --tls" : "");
     }
 
     /**

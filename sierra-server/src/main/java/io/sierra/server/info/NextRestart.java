@@ -118,7 +118,8 @@ public record NextRestart(Answer answer, String reason) {
         return asked.replicationFactor() < FEWEST_COPIES
                 ? new NextRestart(
                         Answer.INTERRUPTS,
-                        "with fewer than 3 replicas, partitions reject appends while a node is down")
+                        "with fewer than 3 replicas, partitions reject appends while a node is"
+                                + " down")
                 : null;
     }
 
@@ -128,7 +129,8 @@ public record NextRestart(Answer answer, String reason) {
             return "partition %d has no leader".formatted(health.withoutLeader().getFirst().id());
         }
         if (!answer.conflicts().isEmpty()) {
-            return "node %d has events that conflict with the other replicas".formatted(answer.nodeIndex());
+            return "node %d has events that conflict with the other replicas"
+                    .formatted(answer.nodeIndex());
         }
         List<Partition> critical = health.withoutSpareNode();
         if (critical.isEmpty()) {
@@ -140,7 +142,8 @@ public record NextRestart(Answer answer, String reason) {
                 .findFirst()
                 .map(node ->
                         answer.nodes().stream().anyMatch(m -> m.index() == node && m.isUp())
-                                ? "node %d is up but cannot take part in replication".formatted(node)
+                                ? "node %d is up but cannot take part in replication"
+                                        .formatted(node)
                                 : "node %d is down".formatted(node))
                 .orElse("partition %d has too few replicas".formatted(first.id()));
     }

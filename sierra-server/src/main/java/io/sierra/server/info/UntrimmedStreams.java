@@ -30,7 +30,8 @@ public final class UntrimmedStreams {
                 !streams.contains(stream) && streams.size() < MAX_STREAMS && streams.add(stream);
         if (isNew && streams.size() <= MAX_LOGGED) {
             LOG.info(
-                    "ignoring the trim option of XADD for stream {}: to enable it, set the retention policy ERETAIN <pattern> ASKED",
+                    "ignoring the trim option of XADD for stream {}: to enable it, set the"
+                            + " retention policy ERETAIN <pattern> ASKED",
                     stream);
         }
     }

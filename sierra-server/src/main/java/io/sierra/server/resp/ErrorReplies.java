@@ -75,15 +75,20 @@ public final class ErrorReplies {
                                     + (length + " bytes, at most " + max));
             case DiskFull(var usable) ->
                     refused(
-                            "disk full, " + usable + " bytes are left; nothing was written, appends resume when disk space is available");
+                            "disk full, "
+                                    + usable
+                                    + " bytes are left; nothing was written, appends resume when"
+                                    + " disk space is available");
             case AllocationFailed(var bucket, var reason) ->
                     refused(
                             ("bucket " + bucket + " gets no room on the disk: " + reason)
-                                    + "; nothing was written, appends resume when disk space is available");
+                                    + "; nothing was written, appends resume when disk space is"
+                                    + " available");
             case IndexingFailed(var bucket, var reason) ->
                     refused(
                             ("bucket " + bucket + " cannot write its indexes: " + reason)
-                                    + "; nothing was written, appends resume when the indexes can be written");
+                                    + "; nothing was written, appends resume when the indexes can"
+                                    + " be written");
             case MemoryFull(var needed, var limit) ->
                     needed > limit
                             ? text(
@@ -126,22 +131,26 @@ public final class ErrorReplies {
                             ErrorCode.WRITEERR,
                             ("outcome unknown, bucket " + bucket)
                                     + (" rejects writes until the server restarts: " + reason)
-                                    + "; after the restart, you can safely retry with the same EVENT_ID");
+                                    + "; after the restart, you can safely retry with the same"
+                                    + " EVENT_ID");
             case WriteDelayed(var bucket) ->
                     text(
                             ErrorCode.WRITEERR,
                             ("outcome unknown, the disk became full while bucket " + bucket)
-                                    + " was writing: the write resumes when disk space is available; you can safely retry with the same EVENT_ID");
+                                    + " was writing: the write resumes when disk space is"
+                                    + " available; you can safely retry with the same EVENT_ID");
             case NoLeader(var partition) ->
                     text(
                             ErrorCode.TRYAGAIN,
                             ("partition " + partition + " has no leader:")
-                                    + " no quorum, or an election is in progress; nothing was done, try again");
+                                    + " no quorum, or an election is in progress; nothing was done,"
+                                    + " try again");
             case PartitionUnreachable(var partition) ->
                     text(
                             ErrorCode.TRYAGAIN,
                             ("partition " + partition + " is on other nodes,")
-                                    + " and none of them is reachable; nothing was done, try again");
+                                    + " and none of them is reachable; nothing was done, try"
+                                    + " again");
             case OutcomeUnknown(var partition) ->
                     text(
                             ErrorCode.UNKNOWN,
@@ -203,9 +212,12 @@ public final class ErrorReplies {
     public static String ofMemberTimeout(String group, Duration timeout) {
         return text(
                 ErrorCode.TIMEOUT,
-                ("this member of consumer group '" + group + "' had unacknowledged events and sent no")
+                ("this member of consumer group '"
+                                + group
+                                + "' had unacknowledged events and sent no")
                         + (" command for " + timeout.toMillis() + " ms (group.member_timeout_ms),")
-                        + " so its events were reassigned: subscribe again, and send PING during long work");
+                        + " so its events were reassigned: subscribe again, and send PING during"
+                        + " long work");
     }
 
     /** Text for a command that the engine has looked at without writing anything. */

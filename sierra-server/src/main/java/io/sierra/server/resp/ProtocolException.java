@@ -10,7 +10,11 @@ public final class ProtocolException extends Exception {
     private final @Nullable String reply;
 
     private ProtocolException(@Nullable String reply) {
-        super(reply == null ? "the client does not use the Redis protocol" : reply, null, false, false);
+        super(
+                reply == null ? "the client does not use the Redis protocol" : reply,
+                null,
+                false,
+                false);
         this.reply = reply;
     }
 

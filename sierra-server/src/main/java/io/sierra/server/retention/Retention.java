@@ -136,7 +136,8 @@ public final class Retention implements AutoCloseable {
 
     private static RetentionException notFound(String pattern) {
         return new RetentionException(
-                "NOTFOUND no retention policy has the pattern '%s': ERETAIN without arguments lists the policies".formatted(pattern));
+                "NOTFOUND no retention policy has the pattern '%s': ERETAIN without arguments lists the policies"
+                        .formatted(pattern));
     }
 
     private void change(String eventName, UnaryOperator<Rules> change, @Nullable String user)
@@ -153,7 +154,9 @@ public final class Retention implements AutoCloseable {
             try {
                 var _ = stored.refresh();
             } catch (IOException | RetentionException e) {
-                LOG.debug("cannot read the retention policies, will retry", e); // before the next order
+                LOG.debug(
+                        "cannot read the retention policies, will retry",
+                        e); // before the next order
             }
             orders.awaitThoseUnderWay();
         }

@@ -62,7 +62,8 @@ public record Rule(String pattern, Keep keep, long count) {
         }
         if (pattern.startsWith("$")) {
             throw new IllegalArgumentException(
-                    "pattern must not begin with $: retention policies do not apply to such streams");
+                    "pattern must not begin with $: retention policies do not apply to such"
+                            + " streams");
         }
         if (name.contains("*")) {
             throw new IllegalArgumentException(

@@ -85,7 +85,8 @@ record RuleState(Rules rules, Map<String, Long> gone) {
             }
             throw new IOException("the event has no list of retention policies");
         } catch (IllegalArgumentException e) {
-            throw new IOException("the event has a retention policy that this release does not support", e);
+            throw new IOException(
+                    "the event has a retention policy that this release does not support", e);
         }
     }
 

@@ -139,7 +139,8 @@ final class StoredRules {
             }
             LockSupport.parkNanos(PAUSE_NANOS);
         }
-        throw new RetentionException("TRYAGAIN the retention policies are being changed concurrently, try again");
+        throw new RetentionException(
+                "TRYAGAIN the retention policies are being changed concurrently, try again");
     }
 
     private @Nullable Failure append(String eventName, byte[] payload, long lastVersion) {

@@ -78,7 +78,8 @@ final class ListsReader {
     private void readUpTo(long end) throws IOException {
         while (position < end) {
             if (end > log.end()) {
-                throw new IOException("the latest events of " + name + " have not reached this node yet");
+                throw new IOException(
+                        "the latest events of " + name + " have not reached this node yet");
             }
             List<Event> events = log.read(position, end);
             long first = events.isEmpty() ? end : events.getFirst().version();
@@ -98,7 +99,8 @@ final class ListsReader {
         log.findLatest(); // the snapshot that allowed the trimming may be new
         if (!skipToSnapshot()) {
             LOG.warn(
-                    "versions {} to {} of {} are missing: the consumer group changes in those events are skipped",
+                    "versions {} to {} of {} are missing: the consumer group changes in those"
+                            + " events are skipped",
                     position,
                     gapEnd - 1,
                     name);
@@ -171,7 +173,8 @@ final class ListsReader {
         PendingLists theirs = snapshot.lists();
         if (replay(theirs, snapshot.end()) && new Snapshot(position, theirs).digest() != digest()) {
             LOG.error(
-                    "the snapshot at version {} of {} differs from the groups in this node's memory; continuing from the snapshot",
+                    "the snapshot at version {} of {} differs from the groups in this node's"
+                            + " memory; continuing from the snapshot",
                     position,
                     name);
             disagreements++;

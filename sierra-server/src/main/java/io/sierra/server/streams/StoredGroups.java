@@ -111,7 +111,8 @@ public final class StoredGroups {
         for (int i = 0; i < outcomes.size(); i++) {
             for (Entry entry : outcomes.get(i).setAside()) {
                 LOG.warn(
-                        "entry {} of stream {} is parked in consumer group {}: use XCLAIM to deliver it again",
+                        "entry {} of stream {} is parked in consumer group {}: use XCLAIM to"
+                                + " deliver it again",
                         entry.id(),
                         stream.id(),
                         requests.get(i).group());
@@ -129,7 +130,8 @@ public final class StoredGroups {
             var _ = store(System.currentTimeMillis(), List.of(new GroupRequest.Drop(group, gone)));
         } catch (RefusedException e) { // the entries beside them have to reach their worker
             LOG.debug(
-                    "cannot remove the deleted entries of {} from the pending list, will retry at the next claim: {}",
+                    "cannot remove the deleted entries of {} from the pending list, will retry at"
+                            + " the next claim: {}",
                     stream.id(),
                     e.text());
         }
@@ -221,7 +223,8 @@ public final class StoredGroups {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java runtime lacks the required algorithm SHA-256", e);
+            throw new IllegalStateException(
+                    "this Java runtime lacks the required algorithm SHA-256", e);
         }
     }
 

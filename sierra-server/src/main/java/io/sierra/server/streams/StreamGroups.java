@@ -195,13 +195,15 @@ public final class StreamGroups implements AutoCloseable {
                             : 0;
             if (count > 0) {
                 LOG.info(
-                        "removed {} trimmed entries of stream {} from the pending lists of its consumer groups",
+                        "removed {} trimmed entries of stream {} from the pending lists of its"
+                                + " consumer groups",
                         count,
                         stream);
             }
         } catch (IOException | RefusedException e) {
             LOG.warn(
-                    "cannot remove the trimmed entries of stream {} from the pending lists of its consumer groups: {}",
+                    "cannot remove the trimmed entries of stream {} from the pending lists of its"
+                            + " consumer groups: {}",
                     stream,
                     e.getMessage());
         }
@@ -238,7 +240,10 @@ public final class StreamGroups implements AutoCloseable {
         queues.values().forEach(StreamQueue::close);
         try {
             if (!threads.awaitTermination(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warn("shutdown timed out with consumer group requests in flight for these streams: {}", queues.keySet());
+                LOG.warn(
+                        "shutdown timed out with consumer group requests in flight for these"
+                                + " streams: {}",
+                        queues.keySet());
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

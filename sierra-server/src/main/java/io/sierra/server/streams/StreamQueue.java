@@ -289,7 +289,10 @@ final class StreamQueue {
             return refusal.text();
         }
         if (!(problem instanceof IOException)) {
-            LOG.error("the groups of stream {} failed with an internal error, and will be reloaded", id, problem);
+            LOG.error(
+                    "the groups of stream {} failed with an internal error, and will be reloaded",
+                    id,
+                    problem);
             groups = null;
         }
         return ErrorReplies.of(ReadFailures.of(problem));

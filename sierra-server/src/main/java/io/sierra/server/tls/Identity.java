@@ -90,7 +90,9 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
             }
         } catch (IOException | GeneralSecurityException e) {
             throw file.problem(
-                    "the file is neither PEM nor a PKCS#12 file that opens with the password in tls.password_file", e);
+                    "the file is neither PEM nor a PKCS#12 file that opens with the password in"
+                            + " tls.password_file",
+                    e);
         }
         throw file.problem("the file contains no private key", null);
     }

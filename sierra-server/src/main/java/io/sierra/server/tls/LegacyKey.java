@@ -70,7 +70,8 @@ final class LegacyKey {
             length = in.getShort() & 0xffff;
         }
         if (found != tag || length > in.remaining()) {
-            throw new InvalidKeySpecException("the private key lacks the ASN.1 element with tag " + tag);
+            throw new InvalidKeySpecException(
+                    "the private key lacks the ASN.1 element with tag " + tag);
         }
         byte[] content = new byte[length];
         in.get(content);

@@ -49,7 +49,8 @@ record PemFile(String setting, Path path, byte[] bytes) {
             throw new TlsFileException(
                     setting,
                     path,
-                    "permission denied for the user '%s'".formatted(System.getProperty("user.name")),
+                    "permission denied for the user '%s'"
+                            .formatted(System.getProperty("user.name")),
                     e);
         } catch (IOException e) {
             throw new TlsFileException(setting, path, "the file cannot be read", e);
@@ -107,7 +108,8 @@ record PemFile(String setting, Path path, byte[] bytes) {
     private PKCS8EncodedKeySpec legacyKey(MatchResult block) throws TlsFileException {
         if (block.group(2).contains(LEGACY_ENCRYPTION)) {
             throw problem(
-                    "the private key uses an unsupported legacy encryption; convert it with `openssl pkcs8 -topk8 -in OLD -out NEW`",
+                    "the private key uses an unsupported legacy encryption; convert it with"
+                            + " `openssl pkcs8 -topk8 -in OLD -out NEW`",
                     null);
         }
         try {

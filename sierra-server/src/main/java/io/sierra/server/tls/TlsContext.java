@@ -111,7 +111,9 @@ public final class TlsContext implements AutoCloseable {
                 loaded = load(files);
             } catch (TlsFileException | RuntimeException e) {
                 loaded = new Loaded(loaded.context, loaded.end, /* isCurrent= */ false);
-                LOG.warn("cannot reload the TLS files, keeping the previous certificate: {}", e.getMessage());
+                LOG.warn(
+                        "cannot reload the TLS files, keeping the previous certificate: {}",
+                        e.getMessage());
             }
         }
     }

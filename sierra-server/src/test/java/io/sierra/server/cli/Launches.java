@@ -1,8 +1,8 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.config.internal.SettingValues;
 import io.sierra.server.config.Settings;
 import io.sierra.server.config.internal.ServerConfig;
+import io.sierra.server.config.internal.SettingValues;
 import java.time.Duration;
 import java.util.List;
 
@@ -12,6 +12,11 @@ final class Launches {
 
     static ServerLauncher.RunningServer launch(Settings settings) {
         return new NodeLauncher()
-                .launch(new ServerConfig(settings, List.of(), /* archiveGrace= */ Duration.ZERO, SettingValues.NONE));
+                .launch(
+                        new ServerConfig(
+                                settings,
+                                List.of(),
+                                /* archiveGrace= */ Duration.ZERO,
+                                SettingValues.NONE));
     }
 }

@@ -79,7 +79,8 @@ final class WireDifferences {
         differ(
                 ROW_6,
                 "EMAPPEND <uuid> s E PARTITION_KEY <uuid>",
-                "INVALIDARG EMAPPEND has no PARTITION_KEY option: pass the partition key as the first argument");
+                "INVALIDARG EMAPPEND has no PARTITION_KEY option: pass the partition key as the"
+                        + " first argument");
         differ(
                 ROW_6,
                 "EMAPPEND <uuid> s E PAYLOAD",
@@ -242,8 +243,8 @@ final class WireDifferences {
                         + meant
                         + " instead of '"
                         + word
-                        + "'? To use this word as a stream id, list that stream first or add the id to the setting"
-                        + " stream.ids_like_options");
+                        + "'? To use this word as a stream id, list that stream first or add the id"
+                        + " to the setting stream.ids_like_options");
     }
 
     private static void scan(String vector, String found) {

@@ -67,7 +67,10 @@ final class ClusterSettingsTest {
         assertThat(host.settings().cluster()).isNull();
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "these settings have no effect: cluster.keys (applies only to clusters), network.cluster_address (applies only to clusters), network.cluster_enabled (node.count determines whether the server runs as a cluster), network.mdns (applies only to clusters)");
+                        "these settings have no effect: cluster.keys (applies only to clusters),"
+                            + " network.cluster_address (applies only to clusters),"
+                            + " network.cluster_enabled (node.count determines whether the server"
+                            + " runs as a cluster), network.mdns (applies only to clusters)");
     }
 
     /** A file from the time of single nodes. */
@@ -163,7 +166,8 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.cluster_address = " + text + " (--cluster-address)",
-                                "must be a specific address at which the other nodes can reach this node"));
+                                "must be a specific address at which the other nodes can reach this"
+                                        + " node"));
     }
 
     @ParameterizedTest
@@ -176,7 +180,10 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.cluster_address = " + address + " (--cluster-address)",
-                                "this address is reachable from other machines. Set cluster.keys = FILE (create the file with `sierradb cluster keys FILE` and copy it to all nodes), or set cluster.insecure = true to let anyone who can connect read and change all data"));
+                                "this address is reachable from other machines. Set cluster.keys ="
+                                    + " FILE (create the file with `sierradb cluster keys FILE` and"
+                                    + " copy it to all nodes), or set cluster.insecure = true to"
+                                    + " let anyone who can connect read and change all data"));
 
         host.flags.put("cluster.insecure", "true");
         assertThat(cluster().keys()).isNull();
@@ -228,12 +235,15 @@ final class ClusterSettingsTest {
         assertThat(cluster().multicast()).isFalse();
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "network.mdns = true (--mdns) has no effect without network.cluster_address: all nodes must run on this machine");
+                        "network.mdns = true (--mdns) has no effect without"
+                                + " network.cluster_address: all nodes must run on this machine");
 
         host.flags.put("network.cluster_address", "127.0.0.1:7000");
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "network.mdns = true (--mdns): anyone on the network of network.cluster_address can impersonate a node and read and change all data");
+                        "network.mdns = true (--mdns): anyone on the network of"
+                            + " network.cluster_address can impersonate a node and read and change"
+                            + " all data");
         assertThat(cluster().multicast()).isTrue();
         assertThat(cluster().peers()).isEmpty();
     }
@@ -247,7 +257,9 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.mdns = true (--mdns)",
-                                "cannot be combined with cluster.keys, because multicast is not authenticated; list the cluster addresses of all nodes in network.peers instead"));
+                                "cannot be combined with cluster.keys, because multicast is not"
+                                    + " authenticated; list the cluster addresses of all nodes in"
+                                    + " network.peers instead"));
     }
 
     @Test
@@ -257,7 +269,8 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.peers = node-a:7000 (--peers)",
-                                "requires network.cluster_address, the address at which the peers reach this node"));
+                                "requires network.cluster_address, the address at which the peers"
+                                        + " reach this node"));
 
         host.flags.remove("network.peers");
         host.flags.put("network.cluster_address", "127.0.0.1:7000");
@@ -265,7 +278,8 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "network.cluster_address = 127.0.0.1:7000 (--cluster-address)",
-                                "requires network.peers (the cluster addresses of all nodes) or network.mdns = true (discovery on the local network)"));
+                                "requires network.peers (the cluster addresses of all nodes) or"
+                                        + " network.mdns = true (discovery on the local network)"));
     }
 
     @ParameterizedTest
@@ -300,7 +314,9 @@ final class ClusterSettingsTest {
                 .isEqualTo(
                         refusal(
                                 "sync.policy = " + policy + " (SIERRA_SYNC_POLICY)",
-                                "must be \"always\" if node.count is more than 1: replication requires each node to sync events to disk before it acknowledges them"));
+                                "must be \"always\" if node.count is more than 1: replication"
+                                        + " requires each node to sync events to disk before it"
+                                        + " acknowledges them"));
     }
 
     @Test

@@ -134,8 +134,7 @@ final class ConfigFileTest {
         host.write("sierra.toml", "");
 
         assertThat(host.load().warnings())
-                .containsExactly(
-                        host.working.resolve("sierra.toml") + " is empty and is ignored");
+                .containsExactly(host.working.resolve("sierra.toml") + " is empty and is ignored");
     }
 
     @Test

@@ -78,13 +78,17 @@ final class ListenerSettingsTest {
     @Test
     void whatDoesNotGoTogether_isRefused() {
         host.flags.put("network.client_address", "off");
-        assertThat(host.failure()).contains("no client listener is enabled: set network.client_address or network.tls_address");
+        assertThat(host.failure())
+                .contains(
+                        "no client listener is enabled: set network.client_address or"
+                                + " network.tls_address");
 
         host.flags.put("network.client_address", "0.0.0.0:9443");
         host.flags.put("network.tls_address", "0.0.0.0:9443");
         assertThat(host.failure())
                 .contains(
-                        "must differ from network.client_address; to accept only TLS, set network.client_address to \"off\"",
+                        "must differ from network.client_address; to accept only TLS, set"
+                                + " network.client_address to \"off\"",
                         "must be set to a certificate file when network.tls_address is set");
     }
 }

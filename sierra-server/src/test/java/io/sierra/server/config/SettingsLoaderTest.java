@@ -264,7 +264,9 @@ final class SettingsLoaderTest {
 
         assertThat(host.load().warnings())
                 .containsExactly(
-                        "these settings have no effect: heartbeat.interval_ms (the failure detection timeout is fixed), segment.compression (compression is not supported)");
+                        "these settings have no effect: heartbeat.interval_ms (the failure"
+                            + " detection timeout is fixed), segment.compression (compression is"
+                            + " not supported)");
     }
 
     @Test

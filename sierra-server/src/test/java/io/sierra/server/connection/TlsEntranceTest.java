@@ -34,7 +34,8 @@ final class TlsEntranceTest {
         }
         try (TlsContext context = context(identity, identity.certificate())) {
             TlsEntrance only = new TlsEntrance(ADDRESS, /* isOnly= */ true, context);
-            assertThat(only.refusalWithout(NEAR)).startsWith("DENIED this server requires client certificates");
+            assertThat(only.refusalWithout(NEAR))
+                    .startsWith("DENIED this server requires client certificates");
         }
     }
 

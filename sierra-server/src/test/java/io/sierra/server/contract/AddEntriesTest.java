@@ -46,7 +46,7 @@ class AddEntriesTest extends ServedTest<RealServer> {
             XADD s IDMPAUTO p * a b | ERR IDMPAUTO is not supported: IDMP ids never expire on this server, so every later entry with the same contents would be dropped; use IDMP <producer> <id>
             XADD s * name E payload p metadata m event_id 7 | INVALIDARG unexpected string: expected UUID after the field event_id
             XADD s IDMP p 1 * name E payload p metadata m event_id 7 | INVALIDARG IDMP and the field event_id both set the event id: omit IDMP
-            XADD $erased * a b | INVALIDARG stream $erased is the server's own: use EERASE
+            XADD $erased * a b | INVALIDARG stream $erased is a system stream: use EERASE
             XSETID s 1-0 | ERR XSETID is not supported: the server assigns stream versions automatically
             XCFGSET s IDMP-DURATION 1 | ERR XCFGSET is not supported: IDMP ids never expire on this server
             EVAL x 0 | ERR scripting is not supported

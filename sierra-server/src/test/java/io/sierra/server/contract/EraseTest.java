@@ -96,8 +96,10 @@ class EraseTest extends ServedTest<RealServer> {
     @CsvSource({
         "EERASE nobody - +, '*4 stream_id nobody events :0'",
         "EERASE 客户-1 7 +, '*4 stream_id 客户-1 events :0'",
-        "EERASE $users - +, -INVALIDARG stream $users is the server's own",
-        "EERASE $erased - +, -INVALIDARG stream $erased is the server's own",
+        "EERASE $users - +, -INVALIDARG stream $users is a system stream and cannot be erased or"
+                + " trimmed",
+        "EERASE $erased - +, -INVALIDARG stream $erased is a system stream and cannot be erased or"
+                + " trimmed",
         "EERASE 客户-1, -INVALIDARG unexpected end of input: expected first version (- or number)",
         "EAPPEND $erased StreamErased {} PARTITION_KEY 65726173-6564-8000-8000-000000000000,"
                 + " -INVALIDARG partition key 65726173-6564-8000-8000-000000000000 is reserved for"

@@ -204,8 +204,10 @@ class GroupTest extends ServedTest<RealServer> {
     @CsvSource(
             delimiter = '|',
             value = {
-                "EPSUB 1 WITH GROUP g | -INVALIDARG a consumer group always reads all partitions: use EPSUB *",
-                "ESUB a WITH GROUP g | -INVALIDARG a consumer group always reads all partitions: use EPSUB *",
+                "EPSUB 1 WITH GROUP g | -INVALIDARG a consumer group always reads all partitions:"
+                        + " use EPSUB *",
+                "ESUB a WITH GROUP g | -INVALIDARG a consumer group always reads all partitions:"
+                        + " use EPSUB *",
                 "EPSUB * WITH GROUP | -INVALIDARG ",
                 "EPSUB * WITH GROUP a GROUP b | -INVALIDARG group already specified",
                 "EGROUP g | -INVALIDARG unexpected end of input: expected FROM or DELETE",
@@ -236,7 +238,9 @@ class GroupTest extends ServedTest<RealServer> {
         try (Worker worker = new Worker("WITH GROUP g NAMES 1 A")) {
             client.call("HELLO", "3");
             assertThat(client.call("EPSUB", "*", "WITH", "GROUP", "g", "NAMES", "1", "B"))
-                    .startsWith("-ERR all members of a consumer group must use the same NAMES and STREAMPREFIX");
+                    .startsWith(
+                            "-ERR all members of a consumer group must use the same NAMES and"
+                                    + " STREAMPREFIX");
             assertThat(worker.partitions).isEmpty();
         }
     }

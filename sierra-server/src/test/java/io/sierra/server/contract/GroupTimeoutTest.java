@@ -60,7 +60,8 @@ class GroupTimeoutTest extends ServedTest<RealServer> {
             silent.listenUntil(() -> !silent.errors.isEmpty());
 
             assertThat(silent.errors.getFirst())
-                    .startsWith("TIMEOUT this member of consumer group 'g' had unacknowledged events")
+                    .startsWith(
+                            "TIMEOUT this member of consumer group 'g' had unacknowledged events")
                     .contains("2000 ms (group.member_timeout_ms)");
             assertThat(silent.call("EACK", silent.id, "0").text()).startsWith("NOTFOUND ");
             assertThat(other.errors).isEmpty();

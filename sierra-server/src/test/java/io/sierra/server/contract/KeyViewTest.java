@@ -228,7 +228,8 @@ class KeyViewTest extends ServedTest<RealServer> {
                 + " COUNT'",
         "XINFO STREAM s FULL 5, 'INVALIDARG unexpected string: expected end of input'",
         "del s, 'ERR unknown command ''DEL'': use ETRIM <stream_id> ALL to delete a stream'",
-        "SET a b, 'ERR unknown command ''SET'': this server stores only event streams; use EAPPEND to append an event'"
+        "SET a b, 'ERR unknown command ''SET'': this server stores only event streams; use EAPPEND"
+                + " to append an event'"
     })
     void whatIsWrong_isSaid(String command, String problem) throws IOException {
         assertThat(client.call(command.split(" "))).startsWith("-" + problem);

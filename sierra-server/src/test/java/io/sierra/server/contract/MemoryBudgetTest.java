@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 class MemoryBudgetTest {
     private static final int MEBIBYTE = 1 << 20;
     private static final String REFUSAL =
-            "-MAILBOXFULL limits.memory_bytes is used up: all clients share 4194304 bytes; nothing was done, try again\r\n";
+            "-MAILBOXFULL limits.memory_bytes is used up: all clients share 4194304 bytes; nothing"
+                    + " was done, try again\r\n";
 
     private final List<RespClient> clients = new ArrayList<>();
     private TestServer server;
@@ -120,7 +121,8 @@ class MemoryBudgetTest {
         try (RespClient client = server.connect()) {
             assertThat(client.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat(5 * MEBIBYTE)))
                     .matches(
-                            "-ERR command needs \\d+ bytes of memory or more, but limits.memory_bytes is 4194304; nothing was done\r\n");
+                            "-ERR command needs \\d+ bytes of memory or more, but"
+                                    + " limits.memory_bytes is 4194304; nothing was done\r\n");
             assertThat(client.call("ESVER", "s")).isEqualTo("$-1\r\n");
         }
     }

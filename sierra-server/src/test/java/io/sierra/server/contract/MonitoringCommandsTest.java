@@ -88,7 +88,9 @@ class MonitoringCommandsTest extends ServedTest<TestServer> {
                 "CONFIG SET slowlog-max-len 5 slowlog-log-slower-than x; ERR CONFIG SET failed"
                         + " (possibly related to argument 'slowlog-log-slower-than') - argument"
                         + " must be between -1 and 86400000000 inclusive",
-                "LATENCY DOCTOR; ERR the latency monitor is not supported: use SLOWLOG GET for slow commands, and LATENCY HISTOGRAM or INFO latencystats for the latency of all commands",
+                "LATENCY DOCTOR; ERR the latency monitor is not supported: use SLOWLOG GET for slow"
+                    + " commands, and LATENCY HISTOGRAM or INFO latencystats for the latency of all"
+                    + " commands",
                 "CLIENT KILL 1.2.3.4:5; ERR No such client",
                 "CLIENT KILL ID 0; ERR client-id should be greater than 0",
                 "CLIENT KILL TYPE x; ERR Unknown client type 'x'",

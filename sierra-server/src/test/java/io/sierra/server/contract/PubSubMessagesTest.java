@@ -182,7 +182,8 @@ class PubSubMessagesTest {
     void aPatternThatNoPartitionMatches_isRefused() throws IOException {
         assertThat(client.call("PSUBSCRIBE", "sierra:partition:x*"))
                 .isEqualTo(
-                        "-INVALIDARG channel 'sierra:partition:x*' matches no partition: partition ids range from 0 to 31\r\n");
+                        "-INVALIDARG channel 'sierra:partition:x*' matches no partition: partition"
+                                + " ids range from 0 to 31\r\n");
     }
 
     @Test

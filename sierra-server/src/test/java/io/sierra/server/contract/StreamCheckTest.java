@@ -112,7 +112,9 @@ class StreamCheckTest extends ServedTest<RealServer> {
         call("MULTI");
         call("ECHECK {shop}order empty");
         assertThat(call("EXEC"))
-                .startsWith("-EXECABORT INVALIDARG a transaction with ECHECK must append at least one event");
+                .startsWith(
+                        "-EXECABORT INVALIDARG a transaction with ECHECK must append at least one"
+                                + " event");
         assertThat(call("PING")).isEqualTo("+PONG\r\n");
     }
 

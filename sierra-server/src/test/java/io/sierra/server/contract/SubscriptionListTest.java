@@ -141,6 +141,7 @@ class SubscriptionListTest extends ServedTest<RealServer> {
     @Test
     void otherArguments_areRefused() throws IOException {
         assertThat(client.call("ESUBS", "order-1")).contains("expected ESUBS [POSITIONS n]");
-        assertThat(client.call("ESUBS", "POSITIONS", "-1")).contains("POSITIONS must be a non-negative integer");
+        assertThat(client.call("ESUBS", "POSITIONS", "-1"))
+                .contains("POSITIONS must be a non-negative integer");
     }
 }

@@ -383,7 +383,8 @@ class SubscriptionsTest {
     void respTwo_isRefused() throws IOException {
         try (RespClient old = server.connect()) {
             assertThat(old.call("ESUB", "s"))
-                    .startsWith("-NOPROTO this command needs RESP3 push messages: send HELLO 3 first");
+                    .startsWith(
+                            "-NOPROTO this command needs RESP3 push messages: send HELLO 3 first");
             assertThat(old.call("EPSUB", "*")).startsWith("-NOPROTO ");
             assertThat(old.call("PING")).isEqualTo(PONG);
         }

@@ -244,8 +244,8 @@ class TrimTest extends ServedTest<RealServer> {
                     ETRIM 客户-1 KEEP 5 | *4 stream_id 客户-1 events :0
                     ETRIM 客户-1 KEEP 18446744073709551615 | *4 stream_id 客户-1 events :0
                     ETRIM 客户-1 BEFORE 0 | *4 stream_id 客户-1 events :0
-                    ETRIM $users ALL | -INVALIDARG stream $users is the server's own
-                    ETRIM $erased KEEP 1 | -INVALIDARG stream $erased is the server's own
+                    ETRIM $users ALL | -INVALIDARG stream $users is a system stream and cannot be erased or trimmed
+                    ETRIM $erased KEEP 1 | -INVALIDARG stream $erased is a system stream and cannot be erased or trimmed
                     ETRIM 客户-1 | -INVALIDARG unexpected end of input: expected KEEP, BEFORE or ALL
                     ETRIM 客户-1 KEEP -1 | -INVALIDARG unexpected string: expected number after KEEP
                     ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID or end of input
@@ -258,7 +258,7 @@ class TrimTest extends ServedTest<RealServer> {
                     XTRIM 客户-1 MAXLEN größe | -ERR value is not an integer or out of range
                     XTRIM 客户-1 MINID größe | -ERR Invalid stream ID specified as stream command argument
                     XTRIM 客户-1 MAXLEN 1 LIMIT 1 | -ERR syntax error, LIMIT cannot be used without the special ~ option
-                    XTRIM $users MAXLEN 0 | -INVALIDARG stream $users is the server's own
+                    XTRIM $users MAXLEN 0 | -INVALIDARG stream $users is a system stream and cannot be erased or trimmed
                     ESLIFE nobody | *8 begins :0 first_version $-1 last_version $-1 can_expire :0
                     """)
     void edges_leaveTheStoreAsItIs(String command, String reply) throws IOException {

@@ -291,7 +291,7 @@ final class WorkersTest {
                 .startsWith("-INVALIDARG stream $pending-@ is a system stream");
         for (String command : List.of("EERASE $pending-@ - +", "ETRIM $pending-@ KEEP 0")) {
             assertThat(call(command))
-                    .startsWith("-INVALIDARG stream $pending-@ is the server's own");
+                    .startsWith("-INVALIDARG stream $pending-@ is a system stream");
         }
     }
 
@@ -576,7 +576,9 @@ final class WorkersTest {
 
             assertThat(one.call(read + "BLOCK 0 STREAMS jobs >"))
                     .isEqualTo(
-                            "-OOM group 'g' of 'jobs' has 1024 pending entries, and limits.memory_bytes allows 1024: acknowledge entries with XACK to receive new entries");
+                            "-OOM group 'g' of 'jobs' has 1024 pending entries, and"
+                                + " limits.memory_bytes allows 1024: acknowledge entries with XACK"
+                                + " to receive new entries");
             assertThat(one.call(read + "STREAMS jobs other > >"))
                     .isEqualTo("[[other [[1-0 [n 0]]]]]");
             assertThat(Worker.idsIn(one.ask(read + "CLAIM 0 STREAMS jobs >"))).hasSize(1024);

@@ -32,7 +32,8 @@ class SmallHeapTest {
     private static final int LONG_BYTES = 20 * MEBIBYTE;
 
     private static final String USED_UP =
-            "-MAILBOXFULL limits.memory_bytes is used up: all clients share 50331648 bytes; nothing was done, try again\r\n";
+            "-MAILBOXFULL limits.memory_bytes is used up: all clients share 50331648 bytes; nothing"
+                    + " was done, try again\r\n";
 
     @TempDir Path directory;
 

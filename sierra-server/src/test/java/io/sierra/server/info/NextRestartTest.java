@@ -50,7 +50,9 @@ final class NextRestartTest {
         assertThat(next()).isEqualTo("restart: wait, partition 2 has no leader");
         cluster.down = Set.of();
         cluster.conflicts = List.of(new Conflict(3, 18, 20));
-        assertThat(next()).isEqualTo("restart: wait, node 0 has events that conflict with the other replicas");
+        assertThat(next())
+                .isEqualTo(
+                        "restart: wait, node 0 has events that conflict with the other replicas");
         cluster.conflicts = List.of();
         cluster.voters = List.of(0, 1);
         assertThat(next()).isEqualTo("restart: wait, partition 0 has too few replicas");
@@ -71,6 +73,7 @@ final class NextRestartTest {
         assertThat(next()).isEqualTo("restart: wait, node 2 is down");
         cluster.down = Set.of();
         cluster.refusals = List.of("", "", "its partition.count is 64 and not 32");
-        assertThat(next()).isEqualTo("restart: wait, node 2 is up but cannot take part in replication");
+        assertThat(next())
+                .isEqualTo("restart: wait, node 2 is up but cannot take part in replication");
     }
 }

@@ -119,7 +119,8 @@ class RetainTest extends OneNodeTest {
 
         assertThat(calls.error("ERETAIN * EVENTS 10"))
                 .isEqualTo(
-                        "INVALIDARG pattern * matches all streams, and 7 events of 2 streams would expire: to confirm, add ALL after the pattern");
+                        "INVALIDARG pattern * matches all streams, and 7 events of 2 streams would"
+                                + " expire: to confirm, add ALL after the pattern");
         assertThat(calls.error("ERETAIN * DAYS 30"))
                 .contains("30 events of 3 streams would expire once they are 30 days old");
         assertThat(calls.error("ERETAIN * EVENTS 14")).contains("1 event of 1 stream would expire");
@@ -209,7 +210,7 @@ class RetainTest extends OneNodeTest {
         assertThat(calls.ok("ESCAN $retention - + PARTITION_KEY " + key).events()).hasSize(2);
         assertThat(calls.error(append + key)).endsWith("use ERETAIN");
         assertThat(calls.error("EERASE $retention - + PARTITION_KEY " + OwnStreams.KEY_OF_RULES))
-                .endsWith("is the server's own");
+                .endsWith("is a system stream and cannot be erased or trimmed");
     }
 
     @Test

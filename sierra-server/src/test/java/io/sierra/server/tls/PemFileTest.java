@@ -59,7 +59,9 @@ final class PemFileTest {
                     TestIdentity.pem("EC PRIVATE KEY", hex.parseHex(sec1.substring(0, end)));
             assertThatExceptionOfType(TlsFileException.class)
                     .isThrownBy(() -> read(damaged))
-                    .withMessage("tls.key = größe.key: the private key is corrupt or has an unsupported type");
+                    .withMessage(
+                            "tls.key = größe.key: the private key is corrupt or has an unsupported"
+                                    + " type");
         }
     }
 

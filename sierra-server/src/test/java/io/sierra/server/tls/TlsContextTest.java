@@ -123,7 +123,8 @@ final class TlsContextTest {
                 directory);
         assertRefused(
                 new TlsFiles(text, server.key(), null, null),
-                "tls.certificate = %s: the file is neither PEM nor a PKCS#12 file that opens with the password in tls.password_file",
+                "tls.certificate = %s: the file is neither PEM nor a PKCS#12 file that opens with"
+                        + " the password in tls.password_file",
                 text);
         assertRefused(
                 new TlsFiles(server.key(), null, null, null),
@@ -143,7 +144,8 @@ final class TlsContextTest {
                 damaged);
         assertRefused(
                 new TlsFiles(server.certificate(), other.key(), null, null),
-                "tls.certificate = %s: the private key in tls.key = %s does not match the certificate",
+                "tls.certificate = %s: the private key in tls.key = %s does not match the"
+                        + " certificate",
                 server.certificate(),
                 other.key());
         assertRefused(
@@ -162,7 +164,8 @@ final class TlsContextTest {
 
         assertRefused(
                 new TlsFiles(chain, server.key(), null, null),
-                "tls.certificate = %s: the certificate that matches the private key must come first in the file: put CN=server before CN=other",
+                "tls.certificate = %s: the certificate that matches the private key must come first"
+                        + " in the file: put CN=server before CN=other",
                 chain);
     }
 

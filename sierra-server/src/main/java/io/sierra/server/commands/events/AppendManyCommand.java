@@ -60,7 +60,8 @@ public final class AppendManyCommand implements ServerCommand {
 
     private static StreamCheck existence(StreamId streamId, Client client) {
         if (client.transaction().isOpen()) {
-            throw Words.because("IF_EXISTS is not allowed inside MULTI: use ECHECK <stream_id> exists");
+            throw Words.because(
+                    "IF_EXISTS is not allowed inside MULTI: use ECHECK <stream_id> exists");
         }
         return new StreamCheck(streamId, ExpectedVersion.exists(), /* eventsBefore= */ 0);
     }
@@ -73,7 +74,8 @@ public final class AppendManyCommand implements ServerCommand {
         }
         if (words.isKeyword(EventDraft.PARTITION_KEY)) { // must not pass as a stream id
             throw Words.because(
-                    "EMAPPEND has no PARTITION_KEY option: pass the partition key as the first argument");
+                    "EMAPPEND has no PARTITION_KEY option: pass the partition key as the first"
+                            + " argument");
         }
         MISSPELT.refuseMisspelt(words, option -> EventDraft.takeValueOf(option, words));
         return draft;

@@ -104,7 +104,9 @@ final class ScanWords {
             partitionKey = taken;
         } else if (words.takeKeyword("REV")) {
             if (start == OLDEST || end == NEWEST) {
-                throw Words.because("with REV, the range must go from newest to oldest, such as + - REV or 100 50 REV");
+                throw Words.because(
+                        "with REV, the range must go from newest to oldest, such as + - REV or 100"
+                                + " 50 REV");
             }
             isBackwards = true;
         } else if (words.takeKeyword("FROMTIME")) {

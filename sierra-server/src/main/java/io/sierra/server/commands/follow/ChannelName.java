@@ -1,6 +1,5 @@
 package io.sierra.server.commands.follow;
 
-import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.command.Command.Subscribe;
@@ -12,6 +11,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.PartitionSetText;
 import io.sierra.server.commands.StreamKeys;
+import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.server.text.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -105,7 +105,8 @@ public sealed interface ChannelName {
     }
 
     private static ChannelName partitions(ChannelOptions options, KeyRule keyRule) {
-        byte[] selector = options.name().substring(PARTITION.length()).getBytes(StandardCharsets.UTF_8);
+        byte[] selector =
+                options.name().substring(PARTITION.length()).getBytes(StandardCharsets.UTF_8);
         PartitionSet partitions = PartitionSetText.parse(selector);
         if (partitions == null) {
             partitions = PartitionSetText.parse(TagKeys.replaceIn(selector));

@@ -1,10 +1,10 @@
 package io.sierra.server.commands.follow;
 
-import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.server.text.DidYouMean;
 import io.sierra.server.text.TimeText;
 import io.sierra.server.text.UnsignedNumber;
@@ -123,7 +123,11 @@ final class ChannelOptions {
         for (String part : parts) {
             for (String option : ALL) {
                 if (isSlip(part, option)) {
-                    return "did you mean " + option + " instead of '" + cut(part) + "'? If this text is part of the stream id, append ?from=latest";
+                    return "did you mean "
+                            + option
+                            + " instead of '"
+                            + cut(part)
+                            + "'? If this text is part of the stream id, append ?from=latest";
                 }
             }
         }

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientSubscriptions {
     private static final String NO_PUSHES =
-            "NOPROTO this command needs RESP3 push messages: send HELLO 3 first, or use SUBSCRIBE sierra:stream:<id>, SUBSCRIBE sierra:all, EREAD or EPREAD, which work in RESP2";
+            "NOPROTO this command needs RESP3 push messages: send HELLO 3 first, or use SUBSCRIBE"
+                + " sierra:stream:<id>, SUBSCRIBE sierra:all, EREAD or EPREAD, which work in RESP2";
 
     private final Client client;
 
@@ -120,7 +121,11 @@ public final class ClientSubscriptions {
                 && !(limits.mayAppendTo(Groups.streamOf(group))
                         && limits.seesAllWith(options.streamPrefix()))) {
             throw new RefusedException(
-                    "NOPERM a member of this consumer group needs permission to append to the stream " + Groups.streamOf(group) + " and to read all streams, or all streams that match the group's STREAMPREFIX");
+                    "NOPERM a member of this consumer group needs permission to append to the"
+                            + " stream "
+                            + Groups.streamOf(group)
+                            + " and to read all streams, or all streams that match the group's"
+                            + " STREAMPREFIX");
         }
     }
 

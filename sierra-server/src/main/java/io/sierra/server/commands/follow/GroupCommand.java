@@ -101,7 +101,8 @@ public final class GroupCommand implements ServerCommand {
         User limits = client.access().limits();
         StreamId stream = Groups.streamOf(name);
         if (limits != null && !limits.mayAppendTo(stream)) {
-            throw new RefusedException("NOPERM this command needs permission to append to the stream " + stream);
+            throw new RefusedException(
+                    "NOPERM this command needs permission to append to the stream " + stream);
         }
         client.async()
                 .beginBlocking(() -> {

@@ -312,7 +312,8 @@ final class GroupFeed implements Feed, GroupMember {
                         new Failure.InvalidArgument(
                                 "consumer group '%s' was deleted, or its NAMES or STREAMPREFIX changed,"
                                                 .formatted(groupName)
-                                        + " while this node was disconnected from the cluster: subscribe again")));
+                                        + " while this node was disconnected from the cluster:"
+                                        + " subscribe again")));
     }
 
     @Override

@@ -30,7 +30,8 @@ public final class SubscribeCommand extends FollowCommand {
                 && all.partitions() instanceof PartitionSet.All) {
             if (all.window() > GroupFeed.MAX_WINDOW) {
                 throw Words.because(
-                        "WINDOW of a consumer group member must be at most " + GroupFeed.MAX_WINDOW);
+                        "WINDOW of a consumer group member must be at most "
+                                + GroupFeed.MAX_WINDOW);
             }
             return ClientSubscriptions.request(group, all, client);
         }

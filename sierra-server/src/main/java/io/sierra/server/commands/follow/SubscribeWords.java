@@ -1,8 +1,5 @@
 package io.sierra.server.commands.follow;
 
-import io.sierra.server.connection.RefusedException;
-import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.StreamStart;
@@ -12,9 +9,12 @@ import io.sierra.protocol.command.Command.SubscribeStreams;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.OptionWords;
 import io.sierra.server.commands.PartitionSetText;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.TagKeys;
+import io.sierra.server.connection.RefusedException;
 import io.sierra.server.text.UnsignedNumber;
 import java.util.ArrayList;
 import java.util.Arrays;

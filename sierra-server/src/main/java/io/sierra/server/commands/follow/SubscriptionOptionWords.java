@@ -129,7 +129,9 @@ final class SubscriptionOptionWords {
         }
         if (RESERVED_KINDS.contains(kind.toLowerCase(Locale.ROOT))) {
             throw Words.because(
-                    "push kind '" + kind + "' is reserved by Redis client libraries: choose another name");
+                    "push kind '"
+                            + kind
+                            + "' is reserved by Redis client libraries: choose another name");
         }
         return kind;
     }

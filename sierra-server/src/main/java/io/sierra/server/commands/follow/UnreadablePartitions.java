@@ -79,7 +79,8 @@ final class UnreadablePartitions {
         failures.put(partitionId, seen);
         if (seen.isLasting() && !before.isLasting()) {
             LOG.warn(
-                    "consumer group {}: a member cannot read partition {} and continues with its other partitions: {}",
+                    "consumer group {}: a member cannot read partition {} and continues with its"
+                            + " other partitions: {}",
                     groupName,
                     partitionId,
                     problem);

@@ -2,10 +2,10 @@ package io.sierra.server.commands.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.text.Utf8;
 import io.sierra.server.text.UuidParser;
 import java.util.regex.Matcher;
@@ -17,7 +17,8 @@ public final class TagKeys {
     private static final Pattern TAG = Pattern.compile("\\{[^}]+}");
 
     /** A tag that is a whole element of a comma-separated list. */
-    private static final Pattern LISTED_TAG = Pattern.compile("(?<![^,]) *+(\\{[^}]{1,255}+}) *+(?![^,])");
+    private static final Pattern LISTED_TAG =
+            Pattern.compile("(?<![^,]) *+(\\{[^}]{1,255}+}) *+(?![^,])");
 
     private TagKeys() {}
 
@@ -55,7 +56,8 @@ public final class TagKeys {
             case TAG -> null;
             case NAME ->
                     new Failure.InvalidArgument(
-                            "invalid partition key: expected a UUID, because this store was created without tag support");
+                            "invalid partition key: expected a UUID, because this store was created"
+                                    + " without tag support");
             case UNKNOWN -> new Failure.NoLeader(0); // the cluster has not formed yet
         };
     }

@@ -84,8 +84,7 @@ final class AddWords {
             return event(EntryFields.eventName(), eventId, EntryFields.encode(fields), NONE);
         }
         if (eventId != null) {
-            throw Words.because(
-                    "IDMP and the field event_id both set the event id: omit IDMP");
+            throw Words.because("IDMP and the field event_id both set the event id: omit IDMP");
         }
         words.backTo(start + 1);
         byte[] name = words.takeEventName();
@@ -121,7 +120,9 @@ final class AddWords {
         }
         if (words.isKeyword("IDMPAUTO")) {
             throw new RefusedException(
-                    "ERR IDMPAUTO is not supported: IDMP ids never expire on this server, so every later entry with the same contents would be dropped; use IDMP <producer> <id>");
+                    "ERR IDMPAUTO is not supported: IDMP ids never expire on this server, so every"
+                            + " later entry with the same contents would be dropped; use IDMP"
+                            + " <producer> <id>");
         }
         if (words.remaining() < 3 || !words.takeKeyword("IDMP")) {
             return false;
@@ -162,7 +163,8 @@ final class AddWords {
             }
             return digest.digest();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java runtime lacks the required algorithm SHA-256", e);
+            throw new IllegalStateException(
+                    "this Java runtime lacks the required algorithm SHA-256", e);
         }
     }
 }

@@ -128,6 +128,7 @@ public final class ScanKeysCommand extends KeyCommand {
                 return sequence[0] * partitionCount + listed.partitionId() + 1;
             }
         }
-        throw new IOException("cannot compute the SCAN cursor: no stream on this page has a readable event");
+        throw new IOException(
+                "cannot compute the SCAN cursor: no stream on this page has a readable event");
     }
 }

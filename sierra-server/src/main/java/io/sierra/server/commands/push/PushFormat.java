@@ -27,7 +27,8 @@ public interface PushFormat {
 
     /** Writes which partitions of its group the subscription has, and where it reads on. */
     default void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
-        throw new UnsupportedOperationException("consumer group members use a different push format");
+        throw new UnsupportedOperationException(
+                "consumer group members use a different push format");
     }
 
     /** Writes that the subscription has ended, because of {@code text}. */

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code CONFIG GET|SET|RESETSTAT}: the server's settings, and the few that libraries and tools ask Redis for. Those
- * of the slow log can be set, until the next start of the server.
+ * {@code CONFIG GET|SET|RESETSTAT}: the server's settings, and the few that libraries and tools ask
+ * Redis for. Those of the slow log can be set, until the next start of the server.
  */
 public final class ConfigCommand extends ImmediateCommand {
     private static final String SLOWER_THAN = "slowlog-log-slower-than";
@@ -136,7 +136,8 @@ public final class ConfigCommand extends ImmediateCommand {
         settings.put(SLOWER_THAN, Long.toString(frontEnd.slowLog().slowerThanMicros()));
         settings.put(MAX_LENGTH, Integer.toString(frontEnd.slowLog().maxLength()));
         settings.putAll(client.commands().settings().byKey());
-        settings.replace("slowlog.slower_than_us", Long.toString(frontEnd.slowLog().slowerThanMicros()));
+        settings.replace(
+                "slowlog.slower_than_us", Long.toString(frontEnd.slowLog().slowerThanMicros()));
         settings.replace("slowlog.max_length", Integer.toString(frontEnd.slowLog().maxLength()));
         return settings;
     }

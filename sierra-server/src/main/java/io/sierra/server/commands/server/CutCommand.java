@@ -24,7 +24,8 @@ import java.util.UUID;
  */
 public final class CutCommand extends ImmediateCommand {
     private static final String NOT_ALL =
-            "NOPERM a backup needs permission to read all streams: grant ~* and, for $users, +acl|setuser";
+            "NOPERM a backup needs permission to read all streams: grant ~* and, for $users,"
+                    + " +acl|setuser";
 
     @Override
     protected void answer(Arguments request, Client client) {
@@ -118,7 +119,9 @@ public final class CutCommand extends ImmediateCommand {
             return client::replyOk;
         } catch (IOException e) {
             return () ->
-                    client.connection().replyError("ERR cannot record the time of the backup: " + e.getMessage());
+                    client.connection()
+                            .replyError(
+                                    "ERR cannot record the time of the backup: " + e.getMessage());
         }
     }
 

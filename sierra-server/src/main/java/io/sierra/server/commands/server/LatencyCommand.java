@@ -18,7 +18,8 @@ import java.util.TreeMap;
  */
 public final class LatencyCommand extends ImmediateCommand {
     private static final String NO_MONITOR =
-            "ERR the latency monitor is not supported: use SLOWLOG GET for slow commands, and LATENCY HISTOGRAM or INFO latencystats for the latency of all commands";
+            "ERR the latency monitor is not supported: use SLOWLOG GET for slow commands, and"
+                    + " LATENCY HISTOGRAM or INFO latencystats for the latency of all commands";
 
     @Override
     protected void answer(Arguments request, Client client) {

@@ -15,6 +15,7 @@ public final class WatchCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {
         throw new RefusedException(
-                "ERR WATCH is not supported: to make a transaction conditional on a stream's version, use EXPECTED_VERSION in an append");
+                "ERR WATCH is not supported: to make a transaction conditional on a stream's"
+                        + " version, use EXPECTED_VERSION in an append");
     }
 }

@@ -75,7 +75,11 @@ final class DeliveredEntries {
         }
         if (first + length > stream.end()) { // or it would count as gone
             throw new IOException(
-                    "version " + first + " of stream " + stream.id() + " has not reached this node yet");
+                    "version "
+                            + first
+                            + " of stream "
+                            + stream.id()
+                            + " has not reached this node yet");
         }
         stream.visit(
                 first,

@@ -128,7 +128,8 @@ final class StreamTake implements GroupCall {
         }
         if (!isLook && isOverLimit(round) && round.hasEntryFor(take)) {
             fail(
-                    ("OOM group '%s' of '%s' has %d pending entries, and limits.memory_bytes allows %d: acknowledge entries with XACK to receive new entries")
+                    ("OOM group '%s' of '%s' has %d pending entries, and limits.memory_bytes allows"
+                                    + " %d: acknowledge entries with XACK to receive new entries")
                             .formatted(
                                     wish.group(),
                                     source.stream(),

@@ -12,7 +12,8 @@ import java.util.List;
  * @param archiveGrace {@code archive.grace_seconds}
  * @param values for {@code CONFIG GET}
  */
-public record ServerConfig(Settings settings, List<String> warnings, Duration archiveGrace, SettingValues values) {
+public record ServerConfig(
+        Settings settings, List<String> warnings, Duration archiveGrace, SettingValues values) {
     public ServerConfig {
         warnings = List.copyOf(warnings);
     }

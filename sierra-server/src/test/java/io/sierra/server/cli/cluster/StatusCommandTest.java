@@ -256,7 +256,8 @@ final class StatusCommandTest {
         cluster.copies = 2;
         assertThat(status("--wait").out())
                 .isEqualTo(
-                        "restart: interrupts, with fewer than 3 replicas, partitions reject appends while a node is down\n");
+                        "restart: interrupts, with fewer than 3 replicas, partitions reject appends"
+                                + " while a node is down\n");
         assertThat(status("--wait", "--json").exitCode()).isEqualTo(2);
         assertThat(status("--wait=-1").err()).contains("--wait must be 0 seconds or more, not -1");
         assertThat(

@@ -129,8 +129,10 @@ class ScanCommandTest {
                 "ESCAN s - + NAMES 2 A | unexpected end of input: expected event name",
                 "ESCAN s - + NAMES 0 | number of names must be 1 to 1000, but got 0",
                 "ESCAN s - + NAMES 1 A NAMES 1 B | names already specified",
-                "ESCAN s - + REV | with REV, the range must go from newest to oldest, such as + - REV or 100 50 REV",
-                "EPSCAN 1 5 + REV | with REV, the range must go from newest to oldest, such as + - REV or 100 50 REV",
+                "ESCAN s - + REV | with REV, the range must go from newest to oldest, such as + -"
+                        + " REV or 100 50 REV",
+                "EPSCAN 1 5 + REV | with REV, the range must go from newest to oldest, such as + -"
+                        + " REV or 100 50 REV",
                 "ESCAN s - + COUNT PARTITION_KEY "
                         + SOME_UUID
                         + "| unexpected string: expected number after COUNT"

@@ -78,8 +78,10 @@ class ChannelPatternTest {
                 "sierra:partition:*?window=x | expected number after window=, but got 'x'",
                 "sierra:strem:* | did you mean sierra:stream:<stream id>?",
                 "sierra:alls | did you mean sierra:all?",
-                "sierra:stream:*?form=0 | did you mean from= instead of 'form=0'? If this text is part of the stream id, append ?from=latest",
-                "sierra:*?form=0 | did you mean from= instead of 'form=0'? If this text is part of the stream id, append ?from=latest"
+                "sierra:stream:*?form=0 | did you mean from= instead of 'form=0'? If this text is"
+                        + " part of the stream id, append ?from=latest",
+                "sierra:*?form=0 | did you mean from= instead of 'form=0'? If this text is part of"
+                        + " the stream id, append ?from=latest"
             })
     void badValues_areRefused(String pattern, String problem) {
         ChannelPattern parsed = parse(pattern);

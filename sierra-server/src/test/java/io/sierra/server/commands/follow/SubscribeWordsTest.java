@@ -301,7 +301,10 @@ class SubscribeWordsTest {
             })
     void options_kindsOfLibraries_areRefused(String kind) {
         assertThat(refusal("ESUB s WITH PUSH " + kind))
-                .isEqualTo("push kind '" + kind + "' is reserved by Redis client libraries: choose another name");
+                .isEqualTo(
+                        "push kind '"
+                                + kind
+                                + "' is reserved by Redis client libraries: choose another name");
     }
 
     @Test
