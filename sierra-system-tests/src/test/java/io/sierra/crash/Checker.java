@@ -130,7 +130,7 @@ final class Checker {
         note(
                 reply instanceof RespValue.Failed failed
                         && failed.code().equals("CLUSTERDOWN")
-                        && failed.message().contains("out of service"),
+                        && failed.message().contains("is offline"),
                 "partition %d is damaged, but EPSCAN answers %s",
                 partition,
                 reply);

@@ -124,7 +124,7 @@ class ErasingTest {
         assertThat(orders.read(stream)).hasSize(1);
         assertThatThrownBy(() -> client.erase("$erased", request))
                 .isInstanceOf(RefusedException.class)
-                .hasMessageContaining("the server's own");
+                .hasMessageContaining("is a system stream");
     }
 
     @Test

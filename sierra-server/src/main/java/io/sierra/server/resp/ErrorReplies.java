@@ -82,8 +82,8 @@ public final class ErrorReplies {
             case AllocationFailed(var bucket, var reason) ->
                     refused(
                             ("bucket " + bucket + " gets no room on the disk: " + reason)
-                                    + "; nothing was written, appends resume when disk space is"
-                                    + " available");
+                                    + "; nothing was written, appends resume when the server can"
+                                    + " allocate disk space");
             case IndexingFailed(var bucket, var reason) ->
                     refused(
                             ("bucket " + bucket + " cannot write its indexes: " + reason)
@@ -112,7 +112,7 @@ public final class ErrorReplies {
             case PartitionFailed(var partition, var reason) ->
                     text(
                             ErrorCode.CLUSTERDOWN,
-                            "partition " + partition + " is out of service: " + reason);
+                            "partition " + partition + " is offline: " + reason);
             // Not LOADING as in Redis: clients would take the whole server to be loading, and
             // repeat all of a pipeline, appends that were carried out included.
             case PartitionLoading(var bucket, var percent) ->

@@ -67,6 +67,38 @@ final class NodeLauncherTest {
         }
     }
 
+    @Test
+    void configGet_returnsEverySettingButThePassword() throws Exception {
+        Map<String, String> environment =
+                Map.of(
+                        "SIERRA_DIR", directory.toString(),
+                        "SIERRA_NETWORK_CLIENT_ADDRESS", "127.0.0.1:0",
+                        "SIERRA_SEGMENT_SIZE_BYTES", "128KB",
+                        "SIERRA_ACCESS_PASSWORD", "hatter");
+        Host host = new Host(environment, directory, directory, "Linux", 2);
+
+        try (var server = new NodeLauncher().launch(SettingsLoader.loadConfig(host, null, Map.of()));
+                RespClient client = clientOf(server)) {
+            client.call("HELLO", "3", "AUTH", "default", "hatter");
+            client.call("CONFIG", "SET", "slowlog-max-len", "7");
+            String text = client.call("CONFIG", "GET", "*");
+            Reply all = Reply.parse(text);
+
+            assertThat(text).doesNotContain("hatter", "access.password", "Optional");
+            Map.of(
+                            "partition.count", "32",
+                            "segment.size_bytes", "131072",
+                            "sync.policy", "always",
+                            "network.tls_address", "off",
+                            "network.peers", "",
+                            "slowlog.max_length", "7",
+                            "dir", directory.toString(),
+                            "databases", "1")
+                    .forEach((key, value) -> assertThat(all.get(key).string()).as(key).isEqualTo(value));
+            assertThat(client.call("CONFIG", "SET", "partition.count", "8")).contains("can't set immutable config");
+        }
+    }
+
     private void assertAddressInUse(String address, Path store) throws Exception {
         Settings settings =
                 settings(

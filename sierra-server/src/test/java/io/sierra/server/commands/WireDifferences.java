@@ -70,7 +70,7 @@ final class WireDifferences {
         differ(
                 ROW_6,
                 "EMAPPEND <uuid> s E EVENT_ID bad",
-                "INVALIDARG unexpected string: expected UUID after EVENT_ID");
+                "INVALIDARG unexpected string: expected UUID after EVENT_ID" + Requests.ABOUT_UUIDS);
         differ(
                 ROW_6,
                 "EMAPPEND <uuid> s E EXPECTED_VERSION bad",
@@ -174,8 +174,8 @@ final class WireDifferences {
                 "EAPPEND s E PAYLOAD :5",
                 "EAPPEND s E PAYLOAD (123⏎");
         badValue("data after PAYLOAD", "null", "EAPPEND s E PAYLOAD _");
-        badValue("UUID after EVENT_ID", "string", "EAPPEND s E EVENT_ID bad");
-        badValue("UUID after EVENT_ID", "end of input", "EAPPEND s E EVENT_ID");
+        badValue("UUID after EVENT_ID" + Requests.ABOUT_UUIDS, "string", "EAPPEND s E EVENT_ID bad");
+        badValue("UUID after EVENT_ID" + Requests.ABOUT_UUIDS, "end of input", "EAPPEND s E EVENT_ID");
         badValue(
                 "UUID after PARTITION_KEY" + Requests.ABOUT_KEYS,
                 "string",
@@ -281,7 +281,13 @@ final class WireDifferences {
     /** Our result for a vector. */
     static String expected(WireVector vector) {
         Difference difference = DIFFERENCES.get(vector.name());
-        return difference == null ? vector.upstream() : difference.ours();
+        if (difference != null) {
+            return difference.ours();
+        }
+        String upstream = vector.upstream();
+        return upstream.matches("INVALIDARG invalid (event|subscription) id")
+                ? upstream + ": expected a UUID" + Requests.ABOUT_UUIDS
+                : upstream;
     }
 
     /** Reason for the difference, or empty. */

@@ -2,6 +2,7 @@ package io.sierra.server.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.text.Utf8;
 import io.netty.buffer.ByteBuf;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
@@ -85,8 +86,27 @@ class WireVectorTest {
             var _ = Requests.parse(request);
             return "parses";
         } catch (RefusedException e) {
-            return e.text();
+            return withoutOffendingWord(e.text(), request);
         }
+    }
+
+    /** Removes the suffix that quotes a word of the request, which SierraDB does not send. */
+    private static String withoutOffendingWord(String error, Arguments request) {
+        if (!error.matches("(?s)INVALIDARG (unexpected|invalid) .*")) {
+            return error;
+        }
+        for (int i = 1; i < request.count(); i++) {
+            if (request.kind(i).isText() || request.kind(i).isNumeric()) {
+                String suffix =
+                        Utf8.isValid(request.bytes(i))
+                                ? ", but got '" + request.text(i) + "'"
+                                : ", but got bytes that are not valid UTF-8";
+                if (error.endsWith(suffix)) {
+                    return error.substring(0, error.length() - suffix.length());
+                }
+            }
+        }
+        return error;
     }
 
     private static Arguments decode(ByteBuf bytes) {

@@ -44,7 +44,7 @@ class AddEntriesTest extends ServedTest<RealServer> {
             XADD s IDMP  1 * a b | ERR syntax error, IDMP requires a non-empty producer ID
             XADD s IDMP p 1 IDMP p 2 * a b | ERR syntax error, IDMP/IDMPAUTO specified multiple times
             XADD s IDMPAUTO p * a b | ERR IDMPAUTO is not supported: IDMP ids never expire on this server, so every later entry with the same contents would be dropped; use IDMP <producer> <id>
-            XADD s * name E payload p metadata m event_id 7 | INVALIDARG unexpected string: expected UUID after the field event_id
+            XADD s * name E payload p metadata m event_id 7 | INVALIDARG unexpected string: expected UUID after the field event_id (such as 550e8400-e29b-41d4-a716-446655440000), but got '7'
             XADD s IDMP p 1 * name E payload p metadata m event_id 7 | INVALIDARG IDMP and the field event_id both set the event id: omit IDMP
             XADD $erased * a b | INVALIDARG stream $erased is a system stream: use EERASE
             XSETID s 1-0 | ERR XSETID is not supported: the server assigns stream versions automatically

@@ -128,6 +128,13 @@ class HashTagTest extends ServedTest<RealServer> {
     }
 
     @Test
+    void tag_isAcceptedAsThePartitionKey() throws IOException {
+        assertThat(client.call("EMAPPEND", "{order-1}", "order-1", "A", "{order-1}:payment", "B")).contains(KEY);
+        assertThat(client.call("EPSEQ", "{order-1}")).isEqualTo(":1\r\n");
+        assertThat(client.call("EPSUB", "{order-1},0")).doesNotStartWith("-");
+    }
+
+    @Test
     void userOfOneStream_seesAndWritesNoOtherOfItsTag() throws IOException {
         client.call("ACL", "SETUSER", "bob", "on", "nopass", "~{order-1}", "+@all");
         client.call("EAPPEND", "{order-1}:payment", "Secret");

@@ -123,9 +123,9 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
             failing.node.failPartition(7);
 
             assertThat(other.call("SUBSCRIBE", "sierra:partition:6", "sierra:partition:7"))
-                    .isEqualTo("-CLUSTERDOWN partition 7 is out of service: a test\r\n");
+                    .isEqualTo("-CLUSTERDOWN partition 7 is offline: a test\r\n");
             assertThat(other.call("PSUBSCRIBE", "sierra:partition:?"))
-                    .isEqualTo("-CLUSTERDOWN partition 7 is out of service: a test\r\n");
+                    .isEqualTo("-CLUSTERDOWN partition 7 is offline: a test\r\n");
             assertThat(other.call("INFO", "clients")).contains("subscriptions:0\r\n");
             assertThat(other.call("SUBSCRIBE", "sierra:partition:6")).endsWith(":1\r\n");
         }

@@ -307,7 +307,7 @@ class PubSubMessagesTest {
                     .isEqualTo(
                             errorMessage(
                                     head(version, 3) + "|$7|message|$18|sierra:partition:7",
-                                    "CLUSTERDOWN partition 7 is out of service: a test"));
+                                    "CLUSTERDOWN partition 7 is offline: a test"));
             assertThat(listening.call("SUBSCRIBE", "sierra:partition:7"))
                     .startsWith("-CLUSTERDOWN");
             assertThat(listening.call("UNSUBSCRIBE")).endsWith("sierra:partition:7\r\n:0\r\n");

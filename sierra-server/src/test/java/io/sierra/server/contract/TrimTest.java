@@ -247,8 +247,8 @@ class TrimTest extends ServedTest<RealServer> {
                     ETRIM $users ALL | -INVALIDARG stream $users is a system stream and cannot be erased or trimmed
                     ETRIM $erased KEEP 1 | -INVALIDARG stream $erased is a system stream and cannot be erased or trimmed
                     ETRIM 客户-1 | -INVALIDARG unexpected end of input: expected KEEP, BEFORE or ALL
-                    ETRIM 客户-1 KEEP -1 | -INVALIDARG unexpected string: expected number after KEEP
-                    ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID or end of input
+                    ETRIM 客户-1 KEEP -1 | -INVALIDARG unexpected string: expected number after KEEP, but got '-1'
+                    ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID or end of input, but got '3'
                     DEL 客户-1 | -ERR unknown command 'DEL': use ETRIM <stream_id> ALL to delete a stream permanently
                     XTRIM nobody MAXLEN 0 | :0
                     XTRIM nobody MAXLEN 0 KEEPREF | :0

@@ -203,7 +203,7 @@ final class LoadingTest {
             List<Reply> push = Reply.read(subscriber).elements();
             assertThat(push.get(0).string()).isEqualTo("error");
             assertThat(push.get(2).string())
-                    .startsWith("CLUSTERDOWN partition 1 is out of service")
+                    .startsWith("CLUSTERDOWN partition 1 is offline")
                     .contains("0000000001/data.evts");
             assertThat(client.call("ESCAN", LOADED, "-", "+")).startsWith("-CLUSTERDOWN");
             assertThat(client.call("EAPPEND", LOADED, "E")).startsWith("-CLUSTERDOWN");

@@ -35,6 +35,14 @@ class RetainPermissionsTest extends OneNodeTest {
     }
 
     @Test
+    void patternBeyondTheUsersStreams_namesTheMissingPermission() {
+        logInWith("~客户* +@all");
+
+        assertThat(calls.error("ERETAIN 客* DAYS 1 DRYRUN"))
+                .isEqualTo("NOPERM No permissions to access a key: ERETAIN needs permission to append to every stream that matches 客* (ACL rule ~客*)");
+    }
+
+    @Test
     void changeThatCanDelete_needsTheSnapshots() {
         logInWith("~t-1 +eretain +etrim");
         calls.ok("ERETAIN t-1 FOREVER");

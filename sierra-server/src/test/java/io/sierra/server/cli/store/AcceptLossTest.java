@@ -49,7 +49,7 @@ final class AcceptLossTest {
                 RespClient client = connect(server)) {
             assertThat(call(client, "EPSCAN", partition(), "-", "+").text())
                     .contains("out of service");
-            assertThat(append(client, "s").text()).contains("out of service");
+            assertThat(append(client, "s").text()).contains("is offline");
             assertThat(call(client, "EGET", UUID.randomUUID().toString()).isError()).isTrue();
         }
         CommandRun plan = run("repair", "--accept-loss");

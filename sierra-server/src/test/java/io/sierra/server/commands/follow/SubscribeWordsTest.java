@@ -125,7 +125,7 @@ class SubscribeWordsTest {
             strings = {"", "**", "*,1", "1,", ",", "-1", "1-", "5-3", "1-65536", "1-2-3", "1-2,5"})
     void partitions_malformedSelector_isRefused(String selector) {
         assertThat(refusal("EPSUB " + selector))
-                .isEqualTo("unexpected string: expected " + PartitionSetText.FORM);
+                .isEqualTo("unexpected string: expected " + PartitionSetText.FORM + ", but got '" + selector + "'");
     }
 
     @ParameterizedTest
@@ -174,24 +174,24 @@ class SubscribeWordsTest {
             value = {
                 "ESUB s FROM | unexpected end of input: expected LATEST, number, TIME or MAP",
                 "ESUB s FROM TIME | unexpected end of input: expected time after TIME",
-                "ESUB s FROM TIME 5 6 | unexpected string: expected end of input",
-                "ESUB s FROM x | unexpected string: expected LATEST, number, TIME or MAP",
+                "ESUB s FROM TIME 5 6 | unexpected string: expected end of input, but got '6'",
+                "ESUB s FROM x | unexpected string: expected LATEST, number, TIME or MAP, but got 'x'",
                 "ESUB s FROM MAP | unexpected end of input: expected stream id version value",
-                "ESUB s FROM MAP s | unexpected string: expected stream id version value",
-                "ESUB s FROM MAP s= | unexpected string: expected stream id version value",
-                "ESUB s FROM MAP =1 | unexpected string: expected stream id version value",
-                "ESUB s FROM MAP s=1 DEFAULT 5 | unexpected string: expected end of input",
-                "ESUB s FROM MAP a=b=1 | unexpected string: expected stream id version value",
+                "ESUB s FROM MAP s | unexpected string: expected stream id version value, but got 's'",
+                "ESUB s FROM MAP s= | unexpected string: expected stream id version value, but got 's='",
+                "ESUB s FROM MAP =1 | unexpected string: expected stream id version value, but got '=1'",
+                "ESUB s FROM MAP s=1 DEFAULT 5 | unexpected string: expected end of input, but got 'DEFAULT'",
+                "ESUB s FROM MAP a=b=1 | unexpected string: expected stream id version value, but got 'a=b=1'",
                 "ESUB s WINDOW 0 | number 0 must not be less than 1",
                 "ESUB s WINDOW | unexpected end of input: expected number",
-                "ESUB s WINDOW x | unexpected string: expected number",
-                "ESUB s WINDOW 5 FROM 5 | unexpected string: expected end of input",
-                "ESUB s FROM 5 s2 | unexpected string: expected end of input",
+                "ESUB s WINDOW x | unexpected string: expected number, but got 'x'",
+                "ESUB s WINDOW 5 FROM 5 | unexpected string: expected end of input, but got 'FROM'",
+                "ESUB s FROM 5 s2 | unexpected string: expected end of input, but got 's2'",
                 "ESUB s PARTITION_KEY bad | invalid partition key: expected a UUID"
-                        + Requests.ABOUT_KEYS,
-                "EPSUB * DEFAULT 5 | unexpected string: expected end of input",
-                "EPSUB * FROM 5 DEFAULT 5 | unexpected string: expected end of input",
-                "EPSUB * FROM MAP 70000=5 | unexpected string: expected partition id sequence value"
+                        + Requests.ABOUT_KEYS + ", but got 'bad'",
+                "EPSUB * DEFAULT 5 | unexpected string: expected end of input, but got 'DEFAULT'",
+                "EPSUB * FROM 5 DEFAULT 5 | unexpected string: expected end of input, but got 'DEFAULT'",
+                "EPSUB * FROM MAP 70000=5 | unexpected string: expected partition id sequence value, but got '70000=5'"
             })
     void misplacedWords_areRefused(String line, String problem) {
         assertThat(refusal(line)).isEqualTo(problem);
@@ -232,25 +232,25 @@ class SubscribeWordsTest {
             quoteCharacter = '`',
             value = {
                 " | unexpected end of input: expected " + OPTION,
-                "x | unexpected string: expected " + OPTION,
-                "CAUGHTUP x | unexpected string: expected " + OPTION,
-                "CAUGHTUP WITH | unexpected string: expected " + OPTION,
+                "x | unexpected string: expected " + OPTION + ", but got 'x'",
+                "CAUGHTUP x | unexpected string: expected " + OPTION + ", but got 'x'",
+                "CAUGHTUP WITH | unexpected string: expected " + OPTION + ", but got 'WITH'",
                 "CAUGHTUP CAUGHTUP | caughtup already specified",
                 "HEARTBEAT | unexpected end of input: expected milliseconds after HEARTBEAT",
-                "HEARTBEAT x | unexpected string: expected milliseconds after HEARTBEAT",
+                "HEARTBEAT x | unexpected string: expected milliseconds after HEARTBEAT, but got 'x'",
                 "HEARTBEAT 99 | heartbeat must be 100 to 3600000 milliseconds, but got 99",
                 "HEARTBEAT 3600001 | heartbeat must be 100 to 3600000 milliseconds, but got"
                         + " 3600001",
                 "HEARTBEAT 100 HEARTBEAT 100 | heartbeat already specified",
-                "NAMES x | unexpected string: expected number of names after NAMES",
+                "NAMES x | unexpected string: expected number of names after NAMES, but got 'x'",
                 "NAMES 0 | number of names must be 1 to 1000, but got 0",
                 "NAMES 1001 | number of names must be 1 to 1000, but got 1001",
                 "NAMES 2 a | unexpected end of input: expected event name",
-                "NAMES 1 a b | unexpected string: expected " + OPTION,
+                "NAMES 1 a b | unexpected string: expected " + OPTION + ", but got 'b'",
                 "NAMES 1 a NAMES 1 b | names already specified",
                 "STREAMPREFIX | unexpected end of input: expected prefix after STREAMPREFIX",
                 "STREAMPREFIX a STREAMPREFIX a | stream prefix already specified",
-                "FORMAT XML | unexpected string: expected JSON after FORMAT",
+                "FORMAT XML | unexpected string: expected JSON after FORMAT, but got 'XML'",
                 "FORMAT JSON FORMAT JSON | format already specified",
                 "PUSH | unexpected end of input: expected kind after PUSH",
                 "PUSH a/b | push kind must be 1 to 32 letters, digits, '_', '-' or '.'",
@@ -314,9 +314,9 @@ class SubscribeWordsTest {
         assertThat(Requests.parse("eunsub " + KEY)).isInstanceOf(Request.Now.class);
         assertThat(refusal("EUNSUB"))
                 .isEqualTo("unexpected end of input: expected subscription id");
-        assertThat(refusal("EUNSUB x")).isEqualTo("invalid subscription id");
+        assertThat(refusal("EUNSUB x")).isEqualTo("invalid subscription id: expected a UUID" + Requests.ABOUT_UUIDS + ", but got 'x'");
         assertThat(refusal("EUNSUB " + KEY + " 1"))
-                .isEqualTo("unexpected string: expected end of input");
+                .isEqualTo("unexpected string: expected end of input, but got '1'");
     }
 
     private static Subscribe command(String line) {
