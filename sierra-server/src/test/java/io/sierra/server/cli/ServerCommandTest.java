@@ -141,7 +141,7 @@ final class ServerCommandTest {
         assertThat(run.err())
                 .startsWith("sierradb: 2 invalid settings:\n")
                 .contains("network.client_address = x (--client-address): must be ")
-                .contains("node.count = 3 (--node-count): needs node.index");
+                .contains("node.count = 3 (--node-count): requires node.index");
         assertThat(calls).isEmpty();
     }
 

@@ -131,13 +131,13 @@ final class ConfigFileTest {
             delimiter = '|',
             textBlock =
                     """
-                    a.yaml | 'dir: a\n---\ndir: b'                          | line 3, column 1: there is more
-                    a.json | '{"dir": "a"}\n{"dir": "b"}'                   | line 2, column 1: there is more
+                    a.yaml | 'dir: a\n---\ndir: b'                          | line 3, column 1: unexpected content
+                    a.json | '{"dir": "a"}\n{"dir": "b"}'                   | line 2, column 1: unexpected content
                     a.json | '{"dir": "a"} dir'                             | line 1, column
                     a.yaml | 'node.index: 0\nnode: {index: 0}'              | line 2, column 15: node.index is set twice
                     a.json | '{"node.index": 0, "node": {"index": 0}}'      | node.index is set twice
                     a.toml | '"node.index" = 0\n[node]\nindex = 0'           | node.index is set twice
-                    a.yaml | 'a: &x b\ndir: *x'                             | aliases like *x
+                    a.yaml | 'a: &x b\ndir: *x'                             | aliases such as *x
                     a.yaml | 'nodes: [a]'                                   | nodes[0] must contain keys and values
                     a.yaml | 'sync:\n\tpolicy: os'                           | line 2, column 1: found character
                     a.yaml | 'dir'                                          | the file must contain keys and values

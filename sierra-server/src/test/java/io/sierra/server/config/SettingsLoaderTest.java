@@ -274,7 +274,7 @@ final class SettingsLoaderTest {
         host.write("sierra.toml", "[[nodes]]\ndir = \"one\"\n[[nodes]]\ndir = \"two\"\n");
 
         assertThat(host.failure())
-                .contains("node.count = 2 (number of [[nodes]]): needs node.index");
+                .contains("node.count = 2 (number of [[nodes]]): requires node.index");
 
         host.flags.put("node.index", "1");
         assertThat(host.settings().directory()).isEqualTo(host.working.resolve("two"));

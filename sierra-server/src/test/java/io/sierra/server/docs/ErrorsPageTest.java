@@ -31,7 +31,7 @@ final class ErrorsPageTest {
     /** Words in capitals that start a message but are no error codes. */
     private static final Set<String> NOT_CODES =
             Set.of(
-                    "DAYS ENCRYPTED ERETAIN ETRIM FROM IDMP JSON MATCH MAXDELIVERIES NAME PRIVATE REV RSA UUID VERSION"
+                    "DAYS EMAPPEND ENCRYPTED EREAD ERETAIN ETRIM FROM IDMP JSON MATCH MAXDELIVERIES NAME PRIVATE REV RSA TLS UUID VERSION WINDOW YAML"
                             .split(" ", -1));
 
     @Test
