@@ -16,7 +16,8 @@ final class WordsTest {
     @ParameterizedTest
     @ValueSource(strings = {KEY, "{" + KEY + "}", "{order-1}"})
     void key_isAUuidOrATag(String word) throws Exception {
-        Words words = new Words(new RespValue.Array(List.of(new RespValue.Text(word.getBytes(UTF_8)))));
+        Words words =
+                new Words(new RespValue.Array(List.of(new RespValue.Text(word.getBytes(UTF_8)))));
 
         assertThat(words.key()).hasToString(KEY);
     }

@@ -77,7 +77,8 @@ final class NodeLauncherTest {
                         "SIERRA_ACCESS_PASSWORD", "hatter");
         Host host = new Host(environment, directory, directory, "Linux", 2);
 
-        try (var server = new NodeLauncher().launch(SettingsLoader.loadConfig(host, null, Map.of()));
+        try (var server =
+                        new NodeLauncher().launch(SettingsLoader.loadConfig(host, null, Map.of()));
                 RespClient client = clientOf(server)) {
             client.call("HELLO", "3", "AUTH", "default", "hatter");
             client.call("CONFIG", "SET", "slowlog-max-len", "7");
@@ -94,8 +95,10 @@ final class NodeLauncherTest {
                             "slowlog.max_length", "7",
                             "dir", directory.toString(),
                             "databases", "1")
-                    .forEach((key, value) -> assertThat(all.get(key).string()).as(key).isEqualTo(value));
-            assertThat(client.call("CONFIG", "SET", "partition.count", "8")).contains("can't set immutable config");
+                    .forEach((key, value) ->
+                            assertThat(all.get(key).string()).as(key).isEqualTo(value));
+            assertThat(client.call("CONFIG", "SET", "partition.count", "8"))
+                    .contains("can't set immutable config");
         }
     }
 

@@ -70,7 +70,8 @@ final class WireDifferences {
         differ(
                 ROW_6,
                 "EMAPPEND <uuid> s E EVENT_ID bad",
-                "INVALIDARG unexpected string: expected UUID after EVENT_ID" + Requests.ABOUT_UUIDS);
+                "INVALIDARG unexpected string: expected UUID after EVENT_ID"
+                        + Requests.ABOUT_UUIDS);
         differ(
                 ROW_6,
                 "EMAPPEND <uuid> s E EXPECTED_VERSION bad",
@@ -174,8 +175,12 @@ final class WireDifferences {
                 "EAPPEND s E PAYLOAD :5",
                 "EAPPEND s E PAYLOAD (123⏎");
         badValue("data after PAYLOAD", "null", "EAPPEND s E PAYLOAD _");
-        badValue("UUID after EVENT_ID" + Requests.ABOUT_UUIDS, "string", "EAPPEND s E EVENT_ID bad");
-        badValue("UUID after EVENT_ID" + Requests.ABOUT_UUIDS, "end of input", "EAPPEND s E EVENT_ID");
+        badValue(
+                "UUID after EVENT_ID" + Requests.ABOUT_UUIDS, "string", "EAPPEND s E EVENT_ID bad");
+        badValue(
+                "UUID after EVENT_ID" + Requests.ABOUT_UUIDS,
+                "end of input",
+                "EAPPEND s E EVENT_ID");
         badValue(
                 "UUID after PARTITION_KEY" + Requests.ABOUT_KEYS,
                 "string",

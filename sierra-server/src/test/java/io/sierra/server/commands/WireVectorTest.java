@@ -2,7 +2,6 @@ package io.sierra.server.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.text.Utf8;
 import io.netty.buffer.ByteBuf;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
@@ -11,6 +10,7 @@ import io.sierra.server.resp.RequestDecoder;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
+import io.sierra.server.text.Utf8;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

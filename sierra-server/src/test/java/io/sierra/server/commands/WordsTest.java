@@ -20,7 +20,8 @@ final class WordsTest {
     private static final String KEY = "ed389b27-52a3-5d70-9099-7a11547b8e8c";
 
     private static Words words(String line, KeyRule rule) {
-        return Requests.words(line, new WordOptions(/* strictVersioning= */ false, Set.of(), () -> rule));
+        return Requests.words(
+                line, new WordOptions(/* strictVersioning= */ false, Set.of(), () -> rule));
     }
 
     @Test
@@ -43,11 +44,22 @@ final class WordsTest {
     @ValueSource(strings = {"order-1", "{}", "{a", "{a}:b", "x{a}", "{a}{b}"})
     void anythingButOneTag_isNoKey(String word) {
         assertThat(refusal("EMAPPEND " + word + " s E"))
-                .isEqualTo("invalid partition key: expected a UUID" + Requests.ABOUT_KEYS + ", but got '" + word + "'");
+                .isEqualTo(
+                        "invalid partition key: expected a UUID"
+                                + Requests.ABOUT_KEYS
+                                + ", but got '"
+                                + word
+                                + "'");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"EMAPPEND {a} s E", "EAPPEND s E PARTITION_KEY {a}", "EPSEQ {a}", "EPSUB 1,{a}"})
+    @ValueSource(
+            strings = {
+                "EMAPPEND {a} s E",
+                "EAPPEND s E PARTITION_KEY {a}",
+                "EPSEQ {a}",
+                "EPSUB 1,{a}"
+            })
     void tag_needsAStoreWithTags(String line) {
         assertThat(refusal(words(line, KeyRule.NAME))).endsWith("created without tag support");
         Words early = words(line, KeyRule.UNKNOWN);
@@ -61,21 +73,29 @@ final class WordsTest {
         byte[] withTag = channel.replace("<key>", "{order-1}").getBytes(UTF_8);
         assertThat(ChannelName.parse(withTag, KeyRule.TAG))
                 .isInstanceOf(ChannelName.Events.class)
-                .isEqualTo(ChannelName.parse(channel.replace("<key>", KEY).getBytes(UTF_8), KeyRule.TAG));
-        assertThat(ChannelName.parse(withTag, KeyRule.NAME)).isInstanceOf(ChannelName.Refused.class);
+                .isEqualTo(
+                        ChannelName.parse(
+                                channel.replace("<key>", KEY).getBytes(UTF_8), KeyRule.TAG));
+        assertThat(ChannelName.parse(withTag, KeyRule.NAME))
+                .isInstanceOf(ChannelName.Refused.class);
     }
 
     @Test
     void misspeltOption_beforeATag_isNoStream() {
-        assertThat(refusal("EMAPPEND {a} s E PARTITON_KEY {a}")).startsWith("did you mean PARTITION_KEY");
+        assertThat(refusal("EMAPPEND {a} s E PARTITON_KEY {a}"))
+                .startsWith("did you mean PARTITION_KEY");
         assertThat(refusal("ESUB s PARTITON_KEY {a}")).startsWith("did you mean PARTITION_KEY");
     }
 
     @Test
     void badValue_isQuotedWithTheExpectedForm() {
         assertThat(refusal("EAPPEND s E EVENT_ID req-1"))
-                .isEqualTo("unexpected string: expected UUID after EVENT_ID" + Requests.ABOUT_UUIDS + ", but got 'req-1'");
+                .isEqualTo(
+                        "unexpected string: expected UUID after EVENT_ID"
+                                + Requests.ABOUT_UUIDS
+                                + ", but got 'req-1'");
         assertThat(refusal("EGET a\r\nb")).endsWith(", but got 'a  b'");
-        assertThat(refusal("EGET " + "客".repeat(100))).endsWith(", but got '" + "客".repeat(21) + "...'");
+        assertThat(refusal("EGET " + "客".repeat(100)))
+                .endsWith(", but got '" + "客".repeat(21) + "...'");
     }
 }

@@ -70,19 +70,26 @@ final class ConfigFileTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "a.toml | node.count<c>= 1 | 00A0 | NO-BREAK SPACE): replace it with a normal space",
+                "a.toml | node.count<c>= 1 | 00A0 | NO-BREAK SPACE): replace it with a normal"
+                        + " space",
                 "a.toml | <c>node.count = 1 | 200B | ZERO WIDTH SPACE): remove it",
                 "a.toml | node.count = 1<c> | 3000 | IDEOGRAPHIC SPACE)",
-                "a.toml | dir = <c>data | 201C | LEFT DOUBLE QUOTATION MARK): replace it with a straight quote",
+                "a.toml | dir = <c>data | 201C | LEFT DOUBLE QUOTATION MARK): replace it with a"
+                        + " straight quote",
                 "a.toml | slowlog.slower_than_us = <c>1 | 2013 | EN DASH): replace it with -",
                 "a.toml | node.count <c> 1 | FF1D | FULLWIDTH EQUALS SIGN)",
                 "a.json | {<c>} | 00A0 | NO-BREAK SPACE)",
                 "a.yaml | node.count<c>: 1 | 00A0 | NO-BREAK SPACE)",
                 "a.yaml | sync.policy: <c>os | 2018 | LEFT SINGLE QUOTATION MARK)"
             })
-    void read_unusualCharacter_isNamed(String name, String line, String code, String hint) throws Exception {
+    void read_unusualCharacter_isNamed(String name, String line, String code, String hint)
+            throws Exception {
         host.configFile = Path.of(name);
-        host.write(name, "\n" + line.replace("<c>", Character.toString(Integer.parseInt(code, 16))) + "\n\n");
+        host.write(
+                name,
+                "\n"
+                        + line.replace("<c>", Character.toString(Integer.parseInt(code, 16)))
+                        + "\n\n");
 
         assertThat(host.failure()).contains("contains the character U+" + code + " (" + hint);
     }

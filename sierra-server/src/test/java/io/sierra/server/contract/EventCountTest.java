@@ -57,7 +57,8 @@ class EventCountTest extends ServedTest<RealServer> {
         "DBSIZE, :4",
         "ECOUNT BY, -INVALIDARG unexpected end of input: expected NAME or DAY after BY",
         "ECOUNT PREFIX, -INVALIDARG unexpected end of input: expected text after PREFIX",
-        "'ECOUNT orders', '-INVALIDARG unexpected string: expected PREFIX, BY or end of input, but got ''orders'''"
+        "'ECOUNT orders', '-INVALIDARG unexpected string: expected PREFIX, BY or end of input, but"
+                + " got ''orders'''"
     })
     void counts_areThoseOfWhatIsThere(String command, String reply) throws IOException {
         assertThat(call(client, command)).isEqualTo(reply);

@@ -129,7 +129,8 @@ class HashTagTest extends ServedTest<RealServer> {
 
     @Test
     void tag_isAcceptedAsThePartitionKey() throws IOException {
-        assertThat(client.call("EMAPPEND", "{order-1}", "order-1", "A", "{order-1}:payment", "B")).contains(KEY);
+        assertThat(client.call("EMAPPEND", "{order-1}", "order-1", "A", "{order-1}:payment", "B"))
+                .contains(KEY);
         assertThat(client.call("EPSEQ", "{order-1}")).isEqualTo(":1\r\n");
         client.call("HELLO", "3");
         assertThat(client.call("EPSUB", "{order-1},0")).doesNotStartWith("-");

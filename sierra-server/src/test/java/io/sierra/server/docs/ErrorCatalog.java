@@ -239,8 +239,8 @@ final class ErrorCatalog {
                                     + " send the same content as the first time."),
                     new Example(
                             new Failure.InvalidArgument(REASON),
-                            "The message names the argument and the expected form, and quotes up to 64 bytes of an unexpected value. Correct the"
-                                    + " command."),
+                            "The message names the argument and the expected form, and quotes up to"
+                                    + " 64 bytes of an unexpected value. Correct the command."),
                     new Example(
                             new Failure.NoSuchPartition(40, 32),
                             "Partition ids range from 0 to `partition.count` minus 1."),

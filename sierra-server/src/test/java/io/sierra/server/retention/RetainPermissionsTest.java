@@ -39,7 +39,9 @@ class RetainPermissionsTest extends OneNodeTest {
         logInWith("~客户* +@all");
 
         assertThat(calls.error("ERETAIN 客* DAYS 1 DRYRUN"))
-                .isEqualTo("NOPERM No permissions to access a key: ERETAIN needs permission to append to every stream that matches 客* (ACL rule ~客*)");
+                .isEqualTo(
+                        "NOPERM No permissions to access a key: ERETAIN needs permission to append"
+                                + " to every stream that matches 客* (ACL rule ~客*)");
     }
 
     @Test

@@ -135,7 +135,8 @@ class ScanCommandTest {
                         + " REV or 100 50 REV",
                 "ESCAN s - + COUNT PARTITION_KEY "
                         + SOME_UUID
-                        + "| unexpected string: expected number after COUNT, but got 'PARTITION_KEY'"
+                        + "| unexpected string: expected number after COUNT, but got"
+                        + " 'PARTITION_KEY'"
             })
     void scans_misplacedWords_areRefused(String line, String problem) {
         assertThat(refusal(line)).isEqualTo(problem);

@@ -98,19 +98,23 @@ class PollWordsTest {
             value = {
                 "EREAD | unexpected end of input: expected COUNT, BLOCK, NAMES, CONTAINS,"
                         + " PARTITION_KEY or STREAMS",
-                "EREAD a 1 | unexpected string: expected COUNT, BLOCK, NAMES, CONTAINS, PARTITION_KEY or STREAMS, but got 'a'",
+                "EREAD a 1 | unexpected string: expected COUNT, BLOCK, NAMES, CONTAINS,"
+                        + " PARTITION_KEY or STREAMS, but got 'a'",
                 "EREAD COUNT | unexpected end of input: expected number",
                 "EREAD COUNT 0 STREAMS a 1 | number 0 must not be less than 1",
                 "EREAD COUNT 1 COUNT 1 STREAMS a 1 | count already specified",
-                "EREAD BLOCK -1 STREAMS a 1 | unexpected string: expected milliseconds after BLOCK, but got '-1'",
+                "EREAD BLOCK -1 STREAMS a 1 | unexpected string: expected milliseconds after BLOCK,"
+                        + " but got '-1'",
                 "EREAD BLOCK 0 BLOCK 0 STREAMS a 1 | block already specified",
                 "EREAD NAMES 0 STREAMS a 1 | number of names must be 1 to 1000, but got 0",
                 "EREAD NAMES 1 A NAMES 1 B STREAMS a 1 | names already specified",
-                "EREAD STREAMPREFIX a STREAMS a 1 | unexpected string: expected COUNT, BLOCK, NAMES, CONTAINS, PARTITION_KEY or STREAMS, but got 'STREAMPREFIX'",
+                "EREAD STREAMPREFIX a STREAMS a 1 | unexpected string: expected COUNT, BLOCK,"
+                        + " NAMES, CONTAINS, PARTITION_KEY or STREAMS, but got 'STREAMPREFIX'",
                 "EPREAD STREAMPREFIX a STREAMPREFIX b PARTITIONS 1 1 | stream prefix already"
                         + " specified",
                 "EREAD PARTITION_KEY x STREAMS a 1 | invalid partition key: expected a UUID"
-                        + Requests.ABOUT_KEYS + ", but got 'x'",
+                        + Requests.ABOUT_KEYS
+                        + ", but got 'x'",
                 "EREAD STREAMS | unexpected end of input: expected stream id",
                 "EREAD STREAMS a | unbalanced list of streams: for each stream a version or $ is"
                         + " expected",
@@ -118,12 +122,15 @@ class PollWordsTest {
                         + " is expected",
                 "EREAD STREAMS a x | unexpected string: expected version or $, but got 'x'",
                 "EREAD STREAMS a -1 | unexpected string: expected version or $, but got '-1'",
-                "EPREAD PARTITION_KEY x | unexpected string: expected COUNT, BLOCK, NAMES, CONTAINS, STREAMPREFIX or PARTITIONS, but got 'PARTITION_KEY'",
+                "EPREAD PARTITION_KEY x | unexpected string: expected COUNT, BLOCK, NAMES,"
+                        + " CONTAINS, STREAMPREFIX or PARTITIONS, but got 'PARTITION_KEY'",
                 "EPREAD PARTITIONS | unexpected end of input: expected partition id or key",
                 "EPREAD PARTITIONS 1 | unbalanced list of partitions: for each partition a sequence"
                         + " or $ is expected",
-                "EPREAD PARTITIONS x 1 | unexpected string: expected partition id or key, but got 'x'",
-                "EPREAD PARTITIONS 65536 1 | unexpected string: expected partition id or key, but got '65536'",
+                "EPREAD PARTITIONS x 1 | unexpected string: expected partition id or key, but got"
+                        + " 'x'",
+                "EPREAD PARTITIONS 65536 1 | unexpected string: expected partition id or key, but"
+                        + " got '65536'",
                 "EPREAD PARTITIONS 1 x | unexpected string: expected sequence or $, but got 'x'"
             })
     void malformed_isRefused(String line, String problem) {

@@ -125,7 +125,12 @@ class SubscribeWordsTest {
             strings = {"", "**", "*,1", "1,", ",", "-1", "1-", "5-3", "1-65536", "1-2-3", "1-2,5"})
     void partitions_malformedSelector_isRefused(String selector) {
         assertThat(refusal("EPSUB " + selector))
-                .isEqualTo("unexpected string: expected " + PartitionSetText.FORM + ", but got '" + selector + "'");
+                .isEqualTo(
+                        "unexpected string: expected "
+                                + PartitionSetText.FORM
+                                + ", but got '"
+                                + selector
+                                + "'");
     }
 
     @ParameterizedTest
@@ -175,23 +180,32 @@ class SubscribeWordsTest {
                 "ESUB s FROM | unexpected end of input: expected LATEST, number, TIME or MAP",
                 "ESUB s FROM TIME | unexpected end of input: expected time after TIME",
                 "ESUB s FROM TIME 5 6 | unexpected string: expected end of input, but got '6'",
-                "ESUB s FROM x | unexpected string: expected LATEST, number, TIME or MAP, but got 'x'",
+                "ESUB s FROM x | unexpected string: expected LATEST, number, TIME or MAP, but got"
+                        + " 'x'",
                 "ESUB s FROM MAP | unexpected end of input: expected stream id version value",
-                "ESUB s FROM MAP s | unexpected string: expected stream id version value, but got 's'",
-                "ESUB s FROM MAP s= | unexpected string: expected stream id version value, but got 's='",
-                "ESUB s FROM MAP =1 | unexpected string: expected stream id version value, but got '=1'",
-                "ESUB s FROM MAP s=1 DEFAULT 5 | unexpected string: expected end of input, but got 'DEFAULT'",
-                "ESUB s FROM MAP a=b=1 | unexpected string: expected stream id version value, but got 'a=b=1'",
+                "ESUB s FROM MAP s | unexpected string: expected stream id version value, but got"
+                        + " 's'",
+                "ESUB s FROM MAP s= | unexpected string: expected stream id version value, but got"
+                        + " 's='",
+                "ESUB s FROM MAP =1 | unexpected string: expected stream id version value, but got"
+                        + " '=1'",
+                "ESUB s FROM MAP s=1 DEFAULT 5 | unexpected string: expected end of input, but got"
+                        + " 'DEFAULT'",
+                "ESUB s FROM MAP a=b=1 | unexpected string: expected stream id version value, but"
+                        + " got 'a=b=1'",
                 "ESUB s WINDOW 0 | number 0 must not be less than 1",
                 "ESUB s WINDOW | unexpected end of input: expected number",
                 "ESUB s WINDOW x | unexpected string: expected number, but got 'x'",
                 "ESUB s WINDOW 5 FROM 5 | unexpected string: expected end of input, but got 'FROM'",
                 "ESUB s FROM 5 s2 | unexpected string: expected end of input, but got 's2'",
                 "ESUB s PARTITION_KEY bad | invalid partition key: expected a UUID"
-                        + Requests.ABOUT_KEYS + ", but got 'bad'",
+                        + Requests.ABOUT_KEYS
+                        + ", but got 'bad'",
                 "EPSUB * DEFAULT 5 | unexpected string: expected end of input, but got 'DEFAULT'",
-                "EPSUB * FROM 5 DEFAULT 5 | unexpected string: expected end of input, but got 'DEFAULT'",
-                "EPSUB * FROM MAP 70000=5 | unexpected string: expected partition id sequence value, but got '70000=5'"
+                "EPSUB * FROM 5 DEFAULT 5 | unexpected string: expected end of input, but got"
+                        + " 'DEFAULT'",
+                "EPSUB * FROM MAP 70000=5 | unexpected string: expected partition id sequence"
+                        + " value, but got '70000=5'"
             })
     void misplacedWords_areRefused(String line, String problem) {
         assertThat(refusal(line)).isEqualTo(problem);
@@ -237,7 +251,8 @@ class SubscribeWordsTest {
                 "CAUGHTUP WITH | unexpected string: expected " + OPTION + ", but got 'WITH'",
                 "CAUGHTUP CAUGHTUP | caughtup already specified",
                 "HEARTBEAT | unexpected end of input: expected milliseconds after HEARTBEAT",
-                "HEARTBEAT x | unexpected string: expected milliseconds after HEARTBEAT, but got 'x'",
+                "HEARTBEAT x | unexpected string: expected milliseconds after HEARTBEAT, but got"
+                        + " 'x'",
                 "HEARTBEAT 99 | heartbeat must be 100 to 3600000 milliseconds, but got 99",
                 "HEARTBEAT 3600001 | heartbeat must be 100 to 3600000 milliseconds, but got"
                         + " 3600001",
@@ -314,7 +329,11 @@ class SubscribeWordsTest {
         assertThat(Requests.parse("eunsub " + KEY)).isInstanceOf(Request.Now.class);
         assertThat(refusal("EUNSUB"))
                 .isEqualTo("unexpected end of input: expected subscription id");
-        assertThat(refusal("EUNSUB x")).isEqualTo("invalid subscription id: expected a UUID" + Requests.ABOUT_UUIDS + ", but got 'x'");
+        assertThat(refusal("EUNSUB x"))
+                .isEqualTo(
+                        "invalid subscription id: expected a UUID"
+                                + Requests.ABOUT_UUIDS
+                                + ", but got 'x'");
         assertThat(refusal("EUNSUB " + KEY + " 1"))
                 .isEqualTo("unexpected string: expected end of input, but got '1'");
     }
