@@ -86,12 +86,12 @@ public final class AdminListener implements AutoCloseable {
             throws IOException {
         ConsoleVisitors visitors = new ConsoleVisitors(names);
         Metrics metrics = new Metrics(node, frontEnd, workers);
-        AdminListener listener =
+        TabKeys keys = new TabKeys(System::nanoTime);        AdminListener listener =
                 new AdminListener(
                         address,
                         new AdminConnections(
-                                new AdminPages(node, metrics, visitors),
-                                new ConsoleConnection(visitors, entrance)));
+                                new AdminPages(node, metrics, visitors, keys),
+                                new ConsoleConnection(visitors, entrance, keys)));
         listener.prepareSoon(metrics);
         return listener;
     }

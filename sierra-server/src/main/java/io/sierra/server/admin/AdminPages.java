@@ -12,11 +12,13 @@ final class AdminPages {
     private final Node node;
     private final Metrics metrics;
     private final ConsoleVisitors visitors;
+    private final TabKeys keys;
 
-    AdminPages(Node node, Metrics metrics, ConsoleVisitors visitors) {
+    AdminPages(Node node, Metrics metrics, ConsoleVisitors visitors, TabKeys keys) {
         this.node = node;
         this.metrics = metrics;
         this.visitors = visitors;
+        this.keys = keys;
     }
 
     /**
@@ -35,6 +37,7 @@ final class AdminPages {
                         : Page.text(HttpResponseStatus.SERVICE_UNAVAILABLE, reason);
             }
             case "/metrics" -> metrics.page(accept);
+            case TabKeys.PATH -> key(headers);
             case "/" -> accept.contains(HttpHeaderValues.TEXT_HTML) ? console(headers) : nothing();
             default -> {
                 Page file = ConsoleFiles.at(path);
@@ -50,10 +53,21 @@ final class AdminPages {
                 : Page.text(HttpResponseStatus.FORBIDDEN, refusal);
     }
 
+    private Page key(HttpHeaders headers) {
+        String refusal = visitors.refusalOfHost(headers);
+        if (refusal != null) {
+            return Page.text(HttpResponseStatus.FORBIDDEN, refusal);
+        }
+        byte[] key = keys.find(headers.get(TabKeys.HEADER, ""));
+        return key == null
+                ? Page.text(HttpResponseStatus.NOT_FOUND, "the saved login has expired")
+                : new Page(HttpResponseStatus.OK, "application/octet-stream", key);
+    }
+
     private static Page nothing() {
         return Page.text(
                 HttpResponseStatus.NOT_FOUND,
-                "there are /health/live, /health/ready and /metrics,"
-                        + " and in a browser the console at /");
+                "not found: use /health/live, /health/ready or /metrics,"
+                        + " or open / in a browser for the web console");
     }
 }

@@ -56,7 +56,7 @@ final class AdminRequests extends SimpleChannelInboundHandler<FullHttpRequest> {
                         ? refusal == null ? pageOf(path, request) : refusal
                         : Page.text(
                                 HttpResponseStatus.METHOD_NOT_ALLOWED,
-                                "only GET and HEAD: nothing can be changed here");
+                                "method not allowed: use GET or HEAD");
         FullHttpResponse response = responseOf(page);
         if (!reads) {
             response.headers().set(HttpHeaderNames.ALLOW, "GET, HEAD");
@@ -89,20 +89,20 @@ final class AdminRequests extends SimpleChannelInboundHandler<FullHttpRequest> {
         try {
             return pages.page(path, request.headers());
         } catch (IOException | RuntimeException e) {
-            LOG.warn("{} cannot be told", path, e);
-            return Page.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "see the log of the server");
+            LOG.warn("failed to serve {} on the admin port", path, e);
+            return Page.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "internal error: see the server log");
         }
     }
 
     private static Page problemWith(Throwable cause) {
         return switch (cause) {
             case TooLongHttpLineException _ ->
-                    Page.text(HttpResponseStatus.REQUEST_URI_TOO_LONG, "the address is too long");
+                    Page.text(HttpResponseStatus.REQUEST_URI_TOO_LONG, "the request URL is too long");
             case TooLongHttpHeaderException _ ->
                     Page.text(
                             HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
-                            "the headers are too long");
-            default -> Page.text(HttpResponseStatus.BAD_REQUEST, "this is not HTTP");
+                            "the request headers are too large");
+            default -> Page.text(HttpResponseStatus.BAD_REQUEST, "invalid HTTP request: this is the admin port, not the client port");
         };
     }
 
@@ -125,7 +125,7 @@ final class AdminRequests extends SimpleChannelInboundHandler<FullHttpRequest> {
     /** Closes the connection of a client that has gone, or was silent for too long. */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        LOG.debug("a connection to the admin port is closed", cause);
+        LOG.debug("closing an admin port connection after an error", cause);
         closeNow(context);
     }
 }

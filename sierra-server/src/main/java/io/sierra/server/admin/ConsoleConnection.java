@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class ConsoleConnection {
     static final String PATH = "/console/connection";
 
+    private static final String PATH_WITH_TAB = PATH + "?tab=";
+
     /** Longest message. The console splits longer commands: no limit counts a partial message. */
     private static final int MAX_MESSAGE_BYTES = 64 << 10;
 
@@ -41,10 +43,12 @@ final class ConsoleConnection {
 
     private final ConsoleVisitors visitors;
     private final ClientEntrance entrance;
+    private final TabKeys keys;
 
-    ConsoleConnection(ConsoleVisitors visitors, ClientEntrance entrance) {
+    ConsoleConnection(ConsoleVisitors visitors, ClientEntrance entrance, TabKeys keys) {
         this.visitors = visitors;
         this.entrance = entrance;
+        this.keys = keys;
     }
 
     /** The answer to a request that cannot have a connection; null if it can. */
@@ -57,7 +61,7 @@ final class ConsoleConnection {
                         && VERSION.equals(headers.get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))
                         && headers.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY);
         if (!asksForIt) {
-            return Page.text(HttpResponseStatus.BAD_REQUEST, "this address is for WebSockets");
+            return Page.text(HttpResponseStatus.BAD_REQUEST, "this URL accepts only WebSocket connections");
         }
         String reason = visitors.refusalOfHost(headers);
         if (reason == null) {
@@ -69,6 +73,7 @@ final class ConsoleConnection {
     /** Accepts the WebSocket and hands over the connection. */
     void begin(ChannelHandlerContext context, HttpRequest request) {
         Channel channel = context.channel();
+        createKey(channel, request);
         // The browser's next bytes are for the new handlers.
         channel.config().setAutoRead(false);
         context.pipeline().remove(HttpServerKeepAliveHandler.class);
@@ -90,6 +95,16 @@ final class ConsoleConnection {
                         channel.eventLoop().execute(() -> handOver(channel));
                     }
                 });
+    }
+
+    /** Creates a key for a connection whose URL has the id of a tab. */
+    private void createKey(Channel channel, HttpRequest request) {
+        if (request.uri().startsWith(PATH_WITH_TAB)) {
+            String id = request.uri().substring(PATH_WITH_TAB.length());
+            if (keys.create(id)) {
+                var _ = channel.closeFuture().addListener(_ -> keys.release(id));
+            }
+        }
     }
 
     private void handOver(Channel channel) {
@@ -117,7 +132,7 @@ final class ConsoleConnection {
             return Base64.getEncoder()
                     .encodeToString(MessageDigest.getInstance("SHA-1").digest(text));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-1", e);
+            throw new IllegalStateException("the JDK does not provide SHA-1", e);
         }
     }
 }

@@ -63,7 +63,7 @@ final class ConsoleFiles {
     private static Page read(String name, String type) throws IOException {
         try (InputStream file = ConsoleFiles.class.getResourceAsStream(in(name))) {
             if (file == null) {
-                throw new IOException("the jar has no " + in(name));
+                throw new IOException("resource missing from the server jar: " + in(name));
             }
             return new Page(
                     HttpResponseStatus.OK,

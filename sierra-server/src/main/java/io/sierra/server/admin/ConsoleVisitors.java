@@ -32,8 +32,8 @@ record ConsoleVisitors(Set<String> names) {
         if (parts.matches() && isKnown(parts.group(1), parts.group(2))) {
             return null;
         }
-        return "the console is not opened by this name: use the server's IP address or localhost,"
-                + " or put the name into the setting network.admin_names";
+        return "this host name is not allowed for the console: use the server's IP address or"
+                + " localhost, or add the name to network.admin_names";
     }
 
     private boolean isKnown(@Nullable String address, @Nullable String name) {
@@ -53,6 +53,6 @@ record ConsoleVisitors(Set<String> names) {
         boolean isOwn =
                 !site.equals(origin)
                         && site.equalsIgnoreCase(headers.get(HttpHeaderNames.HOST, ""));
-        return isOwn ? null : "only the console itself may connect here";
+        return isOwn ? null : "cross-origin connection rejected: only the console may connect";
     }
 }

@@ -24,13 +24,13 @@ record Readiness(String reason) {
         long readable =
                 IntStream.range(0, partitions).filter(id -> node.failureOf(id) == null).count();
         if (2 * readable < partitions) {
-            return new Readiness("%d of %d partitions can be read".formatted(readable, partitions));
+            return new Readiness("only %d of %d partitions are readable".formatted(readable, partitions));
         }
         List<NodeStatus.BucketStatus> buckets = node.status().buckets();
         long failed = buckets.stream().filter(bucket -> bucket.state().equals("failed")).count();
         if (2 * failed > buckets.size()) {
             return new Readiness(
-                    "%d of %d buckets take no more writes, the log says why"
+                    "%d of %d buckets have failed and reject writes; see the server log"
                             .formatted(failed, buckets.size()));
         }
         ClusterStatus cluster = node.clusterStatus();
@@ -38,7 +38,7 @@ record Readiness(String reason) {
             return new Readiness("");
         }
         if (!cluster.waitsFor().isEmpty()) {
-            return new Readiness("the cluster waits for nodes " + cluster.waitsFor());
+            return new Readiness("the cluster is waiting for nodes " + cluster.waitsFor());
         }
         if (!node.stall().isEmpty()) {
             return new Readiness(node.stall());
@@ -47,7 +47,7 @@ record Readiness(String reason) {
         int led = known - new ClusterHealth(cluster).withoutLeader().size();
         return new Readiness(
                 2 * led < known
-                        ? "%d of %d partitions have a leader that this node reaches"
+                        ? "only %d of %d partitions have a reachable leader"
                                 .formatted(led, known)
                         : "");
     }

@@ -112,19 +112,19 @@ final class AdminListenerTest {
         node.join(cluster.status());
         assertThat(get("/health/ready"))
                 .startsWith("HTTP/1.1 503 ")
-                .contains(" partitions have a leader that this node reaches\n");
+                .contains(" partitions have a reachable leader\n");
 
         cluster.waitsFor = List.of(1, 2);
         node.join(cluster.status());
         assertThat(get("/health/ready"))
                 .startsWith("HTTP/1.1 503 ")
-                .endsWith("the cluster waits for nodes [1, 2]\n");
+                .endsWith("the cluster is waiting for nodes [1, 2]\n");
         assertThat(get("/health/live")).startsWith("HTTP/1.1 200 ");
 
         node.failDisk();
         assertThat(get("/health/ready"))
                 .startsWith("HTTP/1.1 503 ")
-                .endsWith("4 of 4 buckets take no more writes, the log says why\n");
+                .endsWith("4 of 4 buckets have failed and reject writes; see the server log\n");
     }
 
     @Test
@@ -200,8 +200,8 @@ final class AdminListenerTest {
                 .containsExactly("", "200", "404", "200");
         assertThat(answers)
                 .contains(
-                        "there are /health/live, /health/ready and /metrics, and in a browser the"
-                                + " console at /\n");
+                        "not found: use /health/live, /health/ready or /metrics, or open / in a"
+                                + " browser for the web console\n");
     }
 
     @Test
@@ -218,7 +218,7 @@ final class AdminListenerTest {
         assertThat(send(request(method, "/metrics", "Content-Length: 1\r\n"), "x"))
                 .startsWith("HTTP/1.1 405 ")
                 .contains("allow: GET, HEAD\r\n")
-                .endsWith("only GET and HEAD: nothing can be changed here\n");
+                .endsWith("method not allowed: use GET or HEAD\n");
     }
 
     @Test

@@ -210,6 +210,27 @@ final class ConsoleConnectionTest {
     }
 
     @Test
+    void keyOfATab_isServedOnlyForItsId_andUnderAKnownHostName() throws IOException {
+        String id = "0123456789abcdef".repeat(2);
+        String tab = TabKeys.HEADER + ": " + id + "\r\n";
+        String own = "Host: " + host + "\r\n";
+        assertThat(headersOf(TabKeys.PATH, own, tab)).startsWith("HTTP/1.1 404 ");
+        String origin = "Origin: http://" + host + "\r\n";
+        assertThat(headersOf(ConsoleConnection.PATH + "?tab=" + id, own, origin, UPGRADE))
+                .contains("HTTP/1.1 101 ");
+
+        try (Socket _ = socket) {
+            connect();
+            assertThat(headersOf(TabKeys.PATH, own)).startsWith("HTTP/1.1 404 ");
+            assertThat(headersOf(TabKeys.PATH, "Host: other.example\r\n", tab))
+                    .contains("HTTP/1.1 403 ");
+            assertThat(headersOf(TabKeys.PATH, own, tab))
+                    .contains("HTTP/1.1 200 ", "cache-control: no-store")
+                    .doesNotContainIgnoringCase("access-control");
+        }
+    }
+
+    @Test
     void connection_withoutOrigin_isRefused() throws IOException {
         assertThat(headersOf(ConsoleConnection.PATH, "Host: " + host + "\r\n", UPGRADE))
                 .startsWith("HTTP/1.1 403 ");

@@ -30,6 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class ConsoleTest {
     private static final int EVENTS = 30_000;
 
+    /** Session storage, and its ciphertext read as text. */
+    private static final String STORED_TEXT =
+            "sessionStorage.login + String.fromCharCode(...JSON.parse(sessionStorage.login).ciphertext)";
+
     private static Browser browser;
     private static ConsoleServer server;
 
@@ -211,14 +215,14 @@ final class ConsoleTest {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "live-0", "Wanted", "PAYLOAD", "before");
             browser.open(server.page() + "#/live?prefix=live-&names=Wanted");
-            browser.await(".events .said", "1 event, new ones");
+            browser.await(".events .said", "1 event, updating live");
 
             client.call("EAPPEND", "other", "Wanted");
             client.call("EAPPEND", "live-1", "Unwanted");
             client.call("EAPPEND", "live-1", "Wanted", "PAYLOAD", "here it is");
         }
 
-        browser.await(".events .said", "2 events, new ones");
+        browser.await(".events .said", "2 events, updating live");
         assertThat(browser.textOf(".events .rows"))
                 .containsSubsequence("here it is", "before")
                 .doesNotContain("Unwanted");
@@ -235,7 +239,7 @@ final class ConsoleTest {
     void search_findsATextInAllStreams_andSaysHowFarItIs() {
         browser.open(server.page() + "#/events?find=%22n%22%3A%2017%7D");
 
-        browser.await(".events .said", "1 event, new ones");
+        browser.await(".events .said", "1 event, updating live");
 
         assertThat(browser.textOf(".events .rows")).contains("user-0017", "n: 17");
     }
@@ -245,11 +249,11 @@ final class ConsoleTest {
         try (RespClient client = server.client()) {
             client.callWithText("EAPPEND", "Maßband-客户-1", "Stored");
             browser.open(server.page() + "#/events");
-            browser.await(".events .said", "new ones");
+            browser.await(".events .said", "updating live");
 
             browser.type(".events input[type=search]", "MASSBAND-客户");
 
-            browser.await(".events .said", "1 event, new ones");
+            browser.await(".events .said", "1 event, updating live");
             client.callWithText("EAPPEND", "Maßband-2", "Other");
             client.callWithText("EAPPEND", "Maßband-客户-3", "Arrived");
         }
@@ -306,7 +310,7 @@ final class ConsoleTest {
             client.call("EAPPEND", "copied", "Grown", "PAYLOAD", "x".repeat(3 << 20));
         }
         browser.open(server.page() + "#/streams/copied?event=0");
-        browser.await(".event .part", "The first 64.0 KiB");
+        browser.await(".event .part", "Showing the first 64.0 KiB");
         String command = ".event header button + button";
         String copiedByClick =
                 """
@@ -326,7 +330,7 @@ final class ConsoleTest {
         browser.evaluate("Object.defineProperty(navigator, 'clipboard', {value: undefined})");
         browser.evaluate("document.execCommand = () => false");
         browser.click(command);
-        browser.await(command, "Not copied");
+        browser.await(command, "Copy failed");
     }
 
     @Test
@@ -338,7 +342,7 @@ final class ConsoleTest {
             }
         }
         browser.open(server.page() + "#/streams/cause-payment?event=0");
-        browser.await(".event .links", "all events of client 7");
+        browser.await(".event .links", "all events with client 7");
 
         browser.click(".event .links button");
 
@@ -357,11 +361,11 @@ final class ConsoleTest {
 
         browser.open(server.page() + "#/streams/prices?event=2");
 
-        browser.await(".event details.part > summary", "1 difference to version 0");
+        browser.await(".event details.part > summary", "1 difference from version 0");
         browser.evaluate(
                 "(e => { e.value = 1; e.dispatchEvent(new Event('change')); })"
                         + "(document.querySelector('.compared input'))");
-        browser.await(".event details.part > summary", "Version 1 is another kind of event, Sold");
+        browser.await(".event details.part > summary", "Version 1 has a different event name: Sold");
     }
 
     @Test
@@ -378,13 +382,13 @@ final class ConsoleTest {
 
         browser.click(".event .erase");
         assertThat(browser.textOf("dialog"))
-                .contains("Erase 1 event for good?", "erase-one, version 1, cannot be");
+                .contains("Permanently erase 1 event?", "erase-one, version 1, will be erased");
         browser.type("dialog input", "erase-on");
         browser.click("dialog button.main");
         browser.type("dialog input", "erase-one");
         browser.click("dialog button.main");
 
-        browser.await(".event", "Payload and metadata are erased.");
+        browser.await(".event", "The payload and metadata have been erased.");
         browser.await(".timeline .row.erased code", "erased");
         browser.await(".timeline .said", "3 events");
         assertThat(browser.textOf("main")).contains("Ann", "Cleo").doesNotContain("Bob");
@@ -401,10 +405,10 @@ final class ConsoleTest {
             browser.await(".timeline .erase:not([hidden])", "Erase");
 
             browser.click(".timeline .erase");
-            browser.await("dialog", "Erase 2 events for good?");
+            browser.await("dialog", "Permanently erase 2 events?");
             client.call("EAPPEND", "erase-all", "Named", "PAYLOAD", "Cleo");
         }
-        assertThat(browser.textOf("dialog")).contains("erase-all, versions 0 to 1, cannot be");
+        assertThat(browser.textOf("dialog")).contains("erase-all, versions 0 to 1, will be erased");
         browser.type("dialog input", "erase-all");
         browser.click("dialog button.main");
 
@@ -442,17 +446,17 @@ final class ConsoleTest {
 
         browser.open(server.page() + "#/streams/large?event=0");
 
-        browser.await(".event .part", "The first 64.0 KiB of 8.0 MiB.");
+        browser.await(".event .part", "Showing the first 64.0 KiB of 8.0 MiB.");
         assertThat(browser.evaluate("document.querySelector('.event pre').innerText.length"))
                 .isEqualTo("65536");
         browser.click(".event .part p button");
-        browser.await(".event .part", "The first 2.0 MiB of 8.0 MiB. Save it to see all.");
+        browser.await(".event .part", "Showing the first 2.0 MiB of 8.0 MiB. Download it to see the rest.");
     }
 
     @Test
     void newEvents_doNotMoveTheOneThatHasTheFocus() throws IOException {
         browser.open(server.page() + "#/events?prefix=focus-");
-        browser.await(".events .said", "No event yet");
+        browser.await(".events .said", "No events yet");
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "focus-1", "Read");
             browser.await(".events .said", "1 event,");
@@ -469,7 +473,7 @@ final class ConsoleTest {
     @Test
     void events_sayInWordsWhyTheyEnded() {
         browser.open(server.page() + "#/events");
-        browser.await(".events .said", "new ones");
+        browser.await(".events .said", "updating live");
 
         browser.evaluate(
                 """
@@ -673,7 +677,7 @@ final class ConsoleTest {
 
             browser.open(server.page() + "#/consumers");
 
-            browser.await("[aria-label=Subscriptions] tbody", "full\n10 not acknowledged");
+            browser.await("[aria-label=Subscriptions] tbody", "full\n10 unacknowledged");
             assertThat(browser.textOf("[aria-label=Subscriptions] tbody tr"))
                     .contains("mailer", "user-0001: 10 of 100")
                     .contains("\t90\t");
@@ -703,7 +707,7 @@ final class ConsoleTest {
                             .text(List.of("all"));
         }
         browser.open(server.page() + "#/health");
-        browser.await(".tiles", "Last backup\nnone known");
+        browser.await(".tiles", "Last backup\nnone recorded");
 
         browser.evaluate(
                 """
@@ -718,14 +722,14 @@ final class ConsoleTest {
                         .formatted(new ObjectMapper().writeValueAsString(info)));
 
         browser.await(".notes", "Node 2 is down.");
-        assertThat(browser.textOf(".tiles")).contains("On the way to other nodes\n6");
-        assertThat(browser.textOf("[aria-label=Nodes] tbody")).contains("0\nthis one\n\tup");
+        assertThat(browser.textOf(".tiles")).contains("Partitions to move\n6");
+        assertThat(browser.textOf("[aria-label=Nodes] tbody")).contains("0\nthis node\n\tup");
         assertThat(browser.textOf("[aria-label='All partitions'] tbody"))
-                .contains("node 1\t0, 1, 2, moves to 0, 1\t0");
+                .contains("node 1\t0, 1, 2, moving to 0, 1\t0");
         assertThat(browser.textOf("[aria-label='All partitions'] tbody")).contains("no leader");
         assertThat(browser.textOf("[aria-label=Nodes] tbody")).contains("\t2\t1,234\t");
         assertThat(browser.textOf(".page"))
-                .contains("Restart of the next node: wait, partition 2 has no leader");
+                .contains("Rolling restart status: wait, partition 2 has no leader");
     }
 
     @Test
@@ -736,12 +740,19 @@ final class ConsoleTest {
             browser.await("h1", "Log in");
             browser.type("input[type=password]", "wrong");
             browser.click(".login button");
-            browser.await(".login .problem", "Wrong name or password");
+            browser.await(".login .problem", "Wrong user name or password");
 
             browser.type("input[type=password]", "open sesame");
             browser.click(".login button");
 
             browser.await(".streams .said", "There are no streams yet");
+
+            browser.open(closed.page());
+            browser.await(".streams .said", "There are no streams yet");
+            assertThat(browser.evaluate(STORED_TEXT)).isNotEmpty().doesNotContain("sesame");
+
+            browser.clickAndAwaitLoad("#log-out");
+            browser.await("h1", "Log in");
         }
     }
 }

@@ -73,13 +73,13 @@ final class ExpiryConsoleTest {
         browser.await(".timeline .trim:not([hidden])", "Trim");
 
         browser.click(".timeline .trim");
-        browser.await("dialog", "Nothing goes.");
+        browser.await("dialog", "No events will be deleted.");
         browser.type("dialog [name=number]", "2");
         assertThat(browser.textOf("dialog"))
                 .contains(
-                        "Trim 3 events for good?",
-                        "Of " + STREAM + ", versions 0 to 2 cannot be brought back. 2 stay.")
-                .contains("Upgrade all programs that write first");
+                        "Permanently delete 3 events?",
+                        "In " + STREAM + ", versions 0 to 2 will be permanently deleted.", "2 events will remain.")
+                .contains("First upgrade all applications that append events");
         assertThat(browser.textOf("dialog button.main:disabled")).isEqualTo("Trim 3 events");
         client.callWithText("EAPPEND", STREAM, "Named", "number 5");
         browser.type("dialog [name=stream]", STREAM);
@@ -89,10 +89,10 @@ final class ExpiryConsoleTest {
         browser.await(".pane:first-child .row[aria-current]", "3 events");
 
         browser.click(".timeline .erase");
-        browser.await("dialog", "Erase 3 events for good?");
+        browser.await("dialog", "Permanently erase 3 events?");
         browser.click("dialog button[type=button]");
         browser.click(".timeline .trim");
-        browser.await("dialog", "Nothing goes.");
+        browser.await("dialog", "No events will be deleted.");
         browser.type("dialog [name=number]", "-1"); // must not block the form once it is hidden
         choose("dialog select", "all");
         assertThat(browser.textOf("dialog"))
@@ -101,7 +101,7 @@ final class ExpiryConsoleTest {
         browser.type("dialog [name=stream]", STREAM);
         browser.click("dialog button.main");
 
-        browser.await(".timeline .said", "There is no event in this stream.");
+        browser.await(".timeline .said", "This stream has no events.");
         assertThat(client.callWithText("ESLIFE", STREAM)).contains("begins\r\n:6\r\n");
     }
 
@@ -110,7 +110,7 @@ final class ExpiryConsoleTest {
         browser.open(server.page() + "#/streams/" + URLEncoder.encode(STREAM, UTF_8));
         browser.await(".timeline .trim:not([hidden])", "Trim");
         browser.click(".timeline .trim");
-        browser.await("dialog", "Nothing goes.");
+        browser.await("dialog", "No events will be deleted.");
         choose("dialog select", "before");
         browser.type("dialog [name=stream]", STREAM);
 
@@ -125,7 +125,7 @@ final class ExpiryConsoleTest {
     @Test
     void mistypedPattern_submittedTwice_opensOneDialogWithAWarning() {
         browser.open(server.page() + "#/retention");
-        browser.await(".empty:not([hidden])", "No rules");
+        browser.await(".empty:not([hidden])", "No retention policies");
         browser.type(".rule [name=pattern]", "grösse*");
         choose(".rule select", "forever");
 
@@ -154,8 +154,8 @@ final class ExpiryConsoleTest {
         String pattern = "<b>grö*";
         client.callWithText("XADD", "客户", "MAXLEN", "5", "*", "a", "1");
         browser.open(server.page() + "#/retention");
-        browser.await(".empty:not([hidden])", "No rules");
-        browser.await(".untrimmed:not([hidden])", "in vain to trim 1 stream;");
+        browser.await(".empty:not([hidden])", "No retention policies");
+        browser.await(".untrimmed:not([hidden])", "ignored XADD trim options for 1 stream.");
 
         browser.type(".rule [name=pattern]", "$users");
         choose(".rule select", "forever");
@@ -164,7 +164,7 @@ final class ExpiryConsoleTest {
 
         browser.type(".rule [name=pattern]", pattern);
         browser.click(".rule button");
-        browser.await("dialog", pattern + " is to keep all events.");
+        browser.await("dialog", pattern + " will keep all events.");
         assertThat(browser.textOf("dialog .preview")).contains("applies to 1 stream.");
         browser.type("dialog input", pattern);
         browser.click("dialog button.main");
@@ -178,23 +178,23 @@ final class ExpiryConsoleTest {
         choose(".rule select", "events");
         browser.type(".rule [name=count]", "1");
         browser.click(".rule button");
-        browser.await("dialog", "Add a rule for all streams?");
+        browser.await("dialog", "Add a policy for all streams?");
         assertThat(browser.textOf("dialog .warning"))
                 .contains("It deletes 2 events of 1 stream, dated ", ": plain.");
         assertThat(Reply.parse(client.call("ERETAIN")).elements()).hasSize(1);
         browser.type("dialog input", "*");
         browser.click("dialog button.main");
-        browser.await(".page .said", "2 rules, 0 events gone");
+        browser.await(".page .said", "2 policies, 0 events expired");
 
         browser.evaluate(
                 "[...document.querySelectorAll('tbody tr')].find(row =>"
                         + " row.innerText.startsWith('<b>')).querySelector('button').click()");
         browser.await(
                 "dialog",
-                "follows the rule *, which keeps the newest 1 event: all other events go for"
-                        + " good.");
+                "follows the policy *, which keeps the newest 1 event. All other events will be"
+                        + " permanently deleted.");
         assertThat(browser.textOf("dialog .preview")).contains("4 events of 1 stream", STREAM);
         browser.click("dialog button.main");
-        browser.await(".page .said", "1 rule,");
+        browser.await(".page .said", "1 policy,");
     }
 }

@@ -120,22 +120,22 @@ final class UpkeepTest {
         try (Browser browser = new Browser()) {
             browser.look(1400, 900, /* isDark= */ false);
             browser.open(server.page());
-            browser.await("[aria-label='Last good backup']", "None known");
-            browser.await("[aria-label=Erasures]", "None waits");
+            browser.await("[aria-label='Last successful backup']", "None recorded");
+            browser.await("[aria-label='Pending deletions']", "None");
             neglect();
 
             browser.open(server.page());
 
-            browser.await("[aria-label='Last good backup'] .warning", "2 d 2 h ago");
-            browser.await("[aria-label=Erasures]", "2 wait");
-            assertThat(browser.textOf("[aria-label=Groups]"))
+            browser.await("[aria-label='Last successful backup'] .warning", "2 d 2 h ago");
+            browser.await("[aria-label='Pending deletions']", "2 pending");
+            assertThat(browser.textOf("[aria-label='Consumer groups']"))
                     .containsPattern(GROUP + ": \\d+ events behind")
-                    .contains("mailer-2 hangs: nothing acknowledged for")
-                    .contains("mailer-1 was silent, and lost its events");
+                    .contains("mailer-2 is stalled: no acknowledgment for")
+                    .containsPattern("mailer-1 timed out .* ago, and its partitions were reassigned");
 
             assertThat(client.call("ACL", "SETUSER", "default", "-@erase")).isEqualTo("+OK\r\n");
             browser.open(server.page());
-            browser.await(".upkeep:has([aria-label=Erasures][hidden])", "2 d 2 h ago");
+            browser.await(".upkeep:has([aria-label='Pending deletions'][hidden])", "2 d 2 h ago");
         }
     }
 
@@ -159,9 +159,9 @@ final class UpkeepTest {
         Programs.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.open(server.page() + "#/consumers");
-            browser.await("[aria-label='Set aside']", "<i>客户");
-            assertThat(browser.textOf("[aria-label=Groups]")).contains("1 stream set aside.");
-            browser.click("[aria-label='Set aside'] button");
+            browser.await("[aria-label='Parked streams']", "<i>客户");
+            assertThat(browser.textOf("[aria-label='Consumer groups (EPSUB)']")).contains("1 stream parked.");
+            browser.click("[aria-label='Parked streams'] button");
             RealCluster.await("it is given out", () -> metrics().contains(metric + "0.0"));
         }
     }
@@ -181,8 +181,8 @@ final class UpkeepTest {
         Programs.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.open(server.page());
-            browser.await("[aria-label=Archive] .warning", "in the data directory");
-            assertThat(browser.textOf("[aria-label=Archive]"))
+            browser.await("[aria-label='Cold storage'] .warning", "in the data directory");
+            assertThat(browser.textOf("[aria-label='Cold storage']"))
                     .contains("mount the cold storage directory");
         }
     }
@@ -194,7 +194,7 @@ final class UpkeepTest {
         Programs.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.open(server.page());
-            browser.await("[aria-label=Erasures]", "None waits");
+            browser.await("[aria-label='Pending deletions']", "None");
 
             browser.evaluate(
                     """
@@ -210,10 +210,10 @@ final class UpkeepTest {
                     })()
                     """);
 
-            browser.await("[aria-label=Erasures] span:not(.warning)", "2 wait for nodes 0, 2");
-            browser.await("[aria-label=Erasures] .warning", "1 waits for node 3");
-            assertThat(browser.textOf("[aria-label=Erasures]"))
-                    .contains("disk full", "Not known of node 4\nit is down");
+            browser.await("[aria-label='Pending deletions'] span:not(.warning)", "2 pending on nodes 0, 2");
+            browser.await("[aria-label='Pending deletions'] .warning", "1 pending on node 3");
+            assertThat(browser.textOf("[aria-label='Pending deletions']"))
+                    .contains("disk full", "Unknown for node 4\nit is down");
         }
     }
 }

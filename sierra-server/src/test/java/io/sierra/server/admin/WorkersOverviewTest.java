@@ -116,7 +116,7 @@ final class WorkersOverviewTest {
         Programs.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.open(server.page() + "#/consumers");
-            String table = "[aria-label='Workers on streams']";
+            String table = "[aria-label='Consumer groups (XREADGROUP)']";
             browser.await(table, ids.get(1));
             assertThat(browser.textOf(table)).contains(STREAM, GROUP);
 

@@ -112,6 +112,10 @@ public final class Browser implements AutoCloseable {
     private void load(String address) {
         loads.drainPermits();
         call(session, "Page.navigate", parameters().put("url", address));
+        awaitLoad(address);
+    }
+
+    private void awaitLoad(String address) {
         try {
             if (!loads.tryAcquire(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
                 throw new AssertionError(address + " did not load within " + PATIENCE);
@@ -193,6 +197,13 @@ public final class Browser implements AutoCloseable {
     /** Clicks on an element, wherever it is. */
     public void click(String selector) {
         evaluate("document.querySelector(%s).click()".formatted(quoted(selector)));
+    }
+
+    /** Clicks on an element that loads a page, and waits for that page. */
+    public void clickAndAwaitLoad(String selector) {
+        loads.drainPermits();
+        click(selector);
+        awaitLoad("the page after a click on " + selector);
     }
 
     /** A screenshot of the page as PNG. */

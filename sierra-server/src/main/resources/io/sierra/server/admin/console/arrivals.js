@@ -1,5 +1,6 @@
 import {beginningOf, contains, eventOf} from './events.js';
 import {text} from './resp.js';
+import {isListed} from './system-streams.js';
 
 /** Events on their way. More come when these were taken. */
 const WINDOW = 2000;
@@ -26,11 +27,12 @@ export class Arrivals {
      * @param isKnown whether an event was read by other means and is not to come
      * @param onEnd told why there will be no more
      */
-    static async begin(connection, {prefix, names, find}, isKnown, onEnd) {
+    static async begin(connection, {prefix, names, find, system}, isKnown, onEnd) {
+        const isSkipped = (event) => isKnown(event) || !isListed(event.stream_id, {system, prefix});
         const arrivals = new Arrivals(connection);
         connection.addEventListener('push', ({detail: [kind, , cursor, event]}) => {
             if (kind === 'message') {
-                arrivals.#add(cursor, eventOf(event), find, isKnown);
+                arrivals.#add(cursor, eventOf(event), find, isSkipped);
             } else if (kind === 'error') {
                 arrivals.#end(text(cursor), onEnd);
             }

@@ -1,4 +1,5 @@
 import {ServerError, text} from './resp.js';
+import {isListed} from './system-streams.js';
 
 const PAGE = 1000;
 const RETRY_MILLIS = 1000;
@@ -16,6 +17,7 @@ const LONGEST_PAGE = 10_000;
 export class Catalogue {
     #session;
     #find;
+    #system;
     #reading = null;
     #last = null;
 
@@ -27,9 +29,10 @@ export class Catalogue {
     /** Streams that were looked at. */
     read = 0;
 
-    constructor(session, find) {
+    constructor(session, find, system) {
         this.#session = session;
         this.#find = find;
+        this.#system = system;
     }
 
     /** Reads the next page, a longer one for a list that is long already; calls at the same time are one. */
@@ -50,6 +53,9 @@ export class Catalogue {
             stream.stream_id = text(stream.stream_id);
             stream.partition_key = text(stream.partition_key);
             const id = stream.stream_id;
+            if (!isListed(id, {system: this.#system, prefix: this.#find})) {
+                continue;
+            }
             if (!this.#isSearching || (id.toLowerCase().includes(wanted) && !id.startsWith(this.#find))) {
                 const before = this.streams.at(-1);
                 if (before?.stream_id === id) {

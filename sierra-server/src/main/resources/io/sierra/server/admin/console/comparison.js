@@ -37,18 +37,18 @@ export class Comparison {
             const {events: [other]} = await pageOf(this.#session, stream, {newestFirst: true, count: 1, key, ...range,
                 filter: {...range.filter, preview: LONGEST_BYTES}});
             if (!other) {
-                this.#tell(range.filter ? `Differences: this is the first ${name}` : `There is no version ${range.from}`);
+                this.#tell(range.filter ? `No earlier ${name} event to compare with` : `Version ${range.from} does not exist`);
                 return;
             }
             this.#version.value = other.stream_version;
             const old = other.payload_bytes <= LONGEST_BYTES ? contentOf(other.payload) : {};
             if (other.event_name !== name || old.kind !== 'json') {
-                this.#tell(`Version ${other.stream_version} is ${other.event_name === name ? 'no JSON' : `another kind of event, ${other.event_name}`}`);
+                this.#tell(`Version ${other.stream_version} ${other.event_name === name ? 'is not JSON, or is too large to compare' : `has a different event name: ${other.event_name}`}`);
                 return;
             }
             const rows = differences(old.value, contentOf(payload).value);
-            this.#tell(rows.length ? `${counted(rows.length, 'difference')} to version ${other.stream_version}`
-                : `As version ${other.stream_version}`, rows);
+            this.#tell(rows.length ? `${counted(rows.length, 'difference')} from version ${other.stream_version}`
+                : `Same payload as version ${other.stream_version}`, rows);
         } catch (problem) {
             this.#result.replaceChildren(failure(problem));
         }
@@ -57,7 +57,7 @@ export class Comparison {
     #tell(summary, rows = []) {
         this.#summary.textContent = summary;
         this.#result.replaceChildren(...rows.length === 0 ? [] : [element('table', {class: 'changes'},
-            element('thead', {}, element('tr', {}, ['Where', 'There', 'Here'].map((name) => element('th', {scope: 'col'}, name)))),
+            element('thead', {}, element('tr', {}, ['Field', 'Other version', 'This version'].map((name) => element('th', {scope: 'col'}, name)))),
             element('tbody', {}, rows.map(([path, was, is]) => element('tr', {}, element('th', {scope: 'row'}, path),
                 element('td', {}, element('del', {}, textOf(was))), element('td', {}, element('ins', {}, textOf(is)))))))]);
     }

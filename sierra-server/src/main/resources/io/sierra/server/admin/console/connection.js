@@ -22,10 +22,11 @@ export class Connection extends EventTarget {
      * Connects, and logs in if there is a login.
      *
      * @param options those of a {@link Reader}
+     * @param tab the id under which the server keeps a key for saved-login.js, if any
      */
-    static async open(login, options) {
+    static async open(login, options, tab = null) {
         const connection = new Connection(options);
-        await connection.#connect();
+        await connection.#connect(tab);
         try {
             const words = login ? ['AUTH', login.user, login.password] : [];
             const server = await connection.call('HELLO', 3, ...words, 'SETNAME', 'console');
@@ -37,8 +38,8 @@ export class Connection extends EventTarget {
         return connection;
     }
 
-    #connect() {
-        const address = new URL('/console/connection', location.href);
+    #connect(tab) {
+        const address = new URL(`/console/connection${tab ? `?tab=${tab}` : ''}`, location.href);
         address.protocol = location.protocol === 'https:' ? 'wss:' : 'ws:';
         this.#socket = new WebSocket(address);
         this.#socket.binaryType = 'arraybuffer';
@@ -99,6 +100,6 @@ export class Connection extends EventTarget {
 
 export class ConnectionLost extends Error {
     constructor() {
-        super('The server does not answer.');
+        super('The server is not reachable.');
     }
 }

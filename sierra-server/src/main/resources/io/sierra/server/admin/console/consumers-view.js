@@ -1,4 +1,5 @@
 import {element, emptiness, failure} from './dom.js';
+import {partitionGroupActions} from './group-actions.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
 import {SetAside} from './set-aside.js';
@@ -17,11 +18,11 @@ export class ConsumersView {
     #workers;
     #repetition = new Repetition(() => this.#look());
     #said = element('p', {class: 'said', role: 'status'});
-    #nobody = emptiness('Nobody besides the console', element('p', {}, 'Clients appear here with what they follow.'));
-    #subscriptions = new Table('Subscriptions', ['Client', ['Lag'], 'Window', 'Follows', 'Furthest behind', ['Sent']]);
-    #groups = new Table('Groups', ['Group', ['Lag'], 'Members', 'State']);
+    #nobody = emptiness('No other clients are connected', element('p', {}, 'Connected clients and their subscriptions appear here.'));
+    #subscriptions = new Table('Subscriptions', ['Client', ['Lag'], 'Window', 'Subscribed to', 'Largest lag', ['Sent']]);
+    #groups = new Table('Consumer groups (EPSUB)', ['Group', ['Lag'], 'Members', 'State', 'Actions']);
     #clients = new Table('Clients',
-        ['Client', 'User', ['Subscriptions'], 'Last command', 'Quiet for', 'Connected for', 'Library']);
+        ['Client', 'User', ['Subscriptions'], 'Last command', 'Idle for', 'Connected for', 'Library']);
 
     constructor(session) {
         this.#session = session;
@@ -47,7 +48,8 @@ export class ConsumersView {
         try {
             const [groups, subscriptions, clients] = await Promise.all([this.#session.call('ESUBS', 'GROUPS'),
                 this.#session.call('ESUBS', 'POSITIONS', 3), this.#session.call('CLIENT', 'LIST')]);
-            this.#groups.show(groups.map(groupRow));
+            const actions = groups.length > 0 && await partitionGroupActions(this.#session, () => this.#look());
+            this.#groups.show(groups.map((group) => [...groupRow(group), actions(text(group.group))]));
             this.#setAside.show(groups);
             this.#show(subscriptions.filter((one) => text(one.name) !== OWN),
                 clientsOf(clients).filter((one) => one.name !== OWN));
@@ -76,7 +78,7 @@ function say(place, words) {
 }
 
 function subscriptionRow(one) {
-    return [nameAndAddress(text(one.name), text(one.address)), one.lag === undefined ? 'not known' : count(one.lag),
+    return [nameAndAddress(text(one.name), text(one.address)), one.lag === undefined ? 'unknown' : count(one.lag),
         windowOf(one), follows(one), furthest(one), count(one.sent ?? 0)];
 }
 
@@ -108,8 +110,8 @@ function follows({streams, partitions, positions = []}) {
 
 function furthest({lag, positions = []}) {
     const [first] = positions;
-    return !first || lag === 0 ? 'at the end'
-        : `${nameOf(first)}: ${first.next === null ? 'looks for its beginning' : `${count(first.next)} of ${count(first.end)}`}`;
+    return !first || lag === 0 ? 'caught up'
+        : `${nameOf(first)}: ${first.next === null ? 'locating the start position' : `${count(first.next)} of ${count(first.end)}`}`;
 }
 
 /** One that is full waits for the client, who may have forgotten to acknowledge. */
@@ -119,7 +121,7 @@ function windowOf({window, sent, acknowledged}) {
     }
     const open = sent - acknowledged;
     return open < window ? `${count(open)} of ${count(window)}`
-        : [element('strong', {class: 'warning'}, 'full'), element('small', {}, `${count(window)} not acknowledged`)];
+        : [element('strong', {class: 'warning'}, 'full'), element('small', {}, `${count(window)} unacknowledged`)];
 }
 
 /** A line for each client: {@code name=value} with blanks between them. */

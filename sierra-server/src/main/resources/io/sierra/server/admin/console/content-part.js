@@ -48,9 +48,9 @@ export function contentPart(name, start, lengthBytes, load, file) {
             Text: content.kind !== 'bytes' && (() => element('pre', {tabindex: '0'}, content.text)),
             Hex: () => element('pre', {tabindex: '0'}, hexDump(shown.subarray(0, BEGINNING_BYTES))),
         };
-        const rest = isWhole ? [] : [element('p', {class: 'line said'}, `The first ${size(length)} of ${size(lengthBytes)}.`,
+        const rest = isWhole ? [] : [element('p', {class: 'line said'}, `Showing the first ${size(length)} of ${size(lengthBytes)}.`,
             length < LONGEST_BYTES ? element('button', {type: 'button', click: withWhole(() => show(LONGEST_BYTES))},
-                lengthBytes <= LONGEST_BYTES ? 'Show all' : `Show ${size(LONGEST_BYTES)}`) : ' Save it to see all.')];
+                lengthBytes <= LONGEST_BYTES ? 'Show all' : `Show ${size(LONGEST_BYTES)}`) : ' Download it to see the rest.')];
         const buttons = Object.entries(kinds).filter(([, make]) => make).map(([kind, make]) =>
             element('button', {type: 'button', 'aria-pressed': 'false', click: ({currentTarget}) => {
                 buttons.forEach((button) => button.setAttribute('aria-pressed', String(button === currentTarget)));
@@ -64,7 +64,7 @@ export function contentPart(name, start, lengthBytes, load, file) {
         element('div', {class: 'line'}, element('h3', {}, name), element('small', {}, size(lengthBytes)),
             element('span', {class: 'buttons'}, views,
                 copyButton('Copy', () => bytes.length < lengthBytes ? whole().then(asText) : asText(bytes)),
-                element('button', {type: 'button', click: withWhole((all) => save(all, file))}, 'Save'))),
+                element('button', {type: 'button', click: withWhole((all) => save(all, file))}, 'Download'))),
         said, body);
 }
 

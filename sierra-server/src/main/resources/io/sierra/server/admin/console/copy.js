@@ -16,7 +16,7 @@ export function copyButton(name, text, attributes = {}) {
             await copy(text());
             button.textContent = 'Copied';
         } catch {
-            button.textContent = 'Not copied';
+            button.textContent = 'Copy failed';
         }
         setTimeout(() => {
             button.textContent = name;
@@ -48,14 +48,14 @@ function copyBySelection(text) {
     const isCopied = document.execCommand('copy');
     area.remove();
     if (!isCopied) {
-        throw new Error('the browser has refused to copy');
+        throw new Error('the browser denied access to the clipboard');
     }
 }
 
 /** A command as it is typed in a shell, with the address that clients of this server have. */
 export function redisCli(session, ...words) {
     if (session.port === null) {
-        throw new Error('the port of the server is not known');
+        throw new Error('the client port of the server is unknown');
     }
     const host = location.hostname.replace(/^\[|\]$/g, '');
     return ['redis-cli', ...['localhost', '127.0.0.1'].includes(host) ? [] : ['-h', host], '-p', session.port,

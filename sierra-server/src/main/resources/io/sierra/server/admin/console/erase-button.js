@@ -62,11 +62,11 @@ export class EraseButton {
         };
         const dialog = element('dialog', {'aria-labelledby': 'erase-title', close: () => dialog.remove()},
             element('form', {class: 'column', submit},
-                element('h2', {id: 'erase-title'}, `Erase ${events} for good?`),
-                element('p', {}, 'Payload and metadata of ', element('strong', {}, element('bdi', {}, stream)), ', ',
+                element('h2', {id: 'erase-title'}, `Permanently erase ${events}?`),
+                element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)), ', ',
                     first === Number(last) ? `version ${first}` : `versions ${first} to ${last}`,
-                    ', cannot be brought back. Times, names and versions stay.'),
-                field('Id of the stream, to confirm', typed), said,
+                    ', will be erased and cannot be recovered. Timestamps, event names and versions are kept.'),
+                field('Type the stream ID to confirm', typed), said,
                 element('span', {class: 'buttons'}, erase,
                     element('button', {type: 'button', click: () => dialog.close()}, 'Cancel'))));
         document.body.append(dialog);

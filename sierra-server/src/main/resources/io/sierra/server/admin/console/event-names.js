@@ -24,7 +24,7 @@ export class EventNames {
         const most = names[0]?.[1];
         this.#table.show(names.slice(0, MOST_ROWS).map(([name, events]) => [name || '(no name)', count(events),
             element('meter', {max: most, value: events, 'aria-hidden': 'true'})]));
-        this.#rest.textContent = names.length > MOST_ROWS ? `and ${counted(names.length - MOST_ROWS, 'name')} more` : '';
+        this.#rest.textContent = names.length > MOST_ROWS ? `and ${counted(names.length - MOST_ROWS, 'more name')}` : '';
     }
 
     /** None if the server refuses: it counts for a user who may not see every stream only if there are few events. */

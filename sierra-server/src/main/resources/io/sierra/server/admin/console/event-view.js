@@ -98,7 +98,7 @@ export class EventView {
                     copyButton('Copy link', () => new URL(placeOfEvent(event), location.href).href),
                     copyButton('Copy as redis-cli command', () => redisCli(this.#session, 'EGET', event.event_id)),
                     this.#erase.element)),
-            ...isErased(event) ? [element('p', {class: 'said'}, 'Payload and metadata are erased.')] : [
+            ...isErased(event) ? [element('p', {class: 'said'}, 'The payload and metadata have been erased.')] : [
                 this.#part('Payload', 'payload', event, `${stream}-${version}`),
                 new Comparison(this.#session, event).element,
                 this.#part('Metadata', 'metadata', event, `${stream}-${version}-metadata`),
@@ -112,7 +112,7 @@ export class EventView {
         const links = Object.entries(metadata.value ?? {}).flatMap(([name, id]) => {
             const kind = typeof id === 'string' && id ? name.replace(/[$_]/g, '').toLowerCase() : '';
             return kind === 'causationid' && UUID.test(id) && id !== event.event_id ? [[name, id, () => this.#follow(id)]]
-                : kind === 'correlationid' ? [[name, `all events of ${id}`, () => this.#correlated(id)]] : [];
+                : kind === 'correlationid' ? [[name, `all events with ${id}`, () => this.#correlated(id)]] : [];
         });
         return links.length > 0 ? element('ul', {class: 'links', 'aria-label': 'Related events'},
             links.map(([name, title, go]) => element('li', {}, `${name}: `,
@@ -123,7 +123,7 @@ export class EventView {
     async #follow(id) {
         const event = await eventById(this.#session, id);
         if (!event) {
-            throw new Error('No event has this id.');
+            throw new Error('No event has this ID.');
         }
         location.hash = placeOfEvent(event);
     }
@@ -137,13 +137,13 @@ export class EventView {
     #facts(event) {
         const facts = ['stream_id', 'event_id', 'transaction_id', 'partition_id', 'partition_sequence', 'partition_key'];
         const here = (options) => changed(this.#place, {...options, event: null});
-        return element('details', {class: 'part', open: true}, element('summary', {}, 'Where it is'),
+        return element('details', {class: 'part', open: true}, element('summary', {}, 'IDs and position'),
             element('dl', {class: 'facts'}, facts.flatMap((name) =>
                 [element('dt', {}, name), element('dd', {}, element('bdi', {}, String(event[name])),
                     copyButton('Copy', () => String(event[name]), {class: 'link', 'aria-label': `Copy ${name}`}))])),
             element('p', {class: 'line'},
-                element('a', {href: here({from: event.stream_version})}, 'Events since this one'),
-                element('a', {href: here({to: event.stream_version})}, 'Events up to this one')));
+                element('a', {href: here({from: event.stream_version})}, 'Events from this version'),
+                element('a', {href: here({to: event.stream_version})}, 'Events up to this version')));
     }
 
     #transaction(event, together) {

@@ -6,6 +6,7 @@ import {placeOfEvent} from './event-view.js';
 import {isErased, titleOf} from './events.js';
 import {History} from './history.js';
 import {changed, slip} from './place.js';
+import {SystemStreamsToggle} from './system-streams.js';
 import {clock, count, counted, time} from './text.js';
 import {TimeRange} from './time-field.js';
 import {VirtualList} from './virtual-list.js';
@@ -32,8 +33,9 @@ export class EventsView {
     #timer = null;
     #prefix = searchField('e.g. user-', () => this.#filter());
     #names = searchField('e.g. Placed Paid', () => this.#filter());
-    #find = searchField('in payloads, metadata, names, ids', () => this.#filter());
+    #find = searchField('payload, metadata, name or ID', () => this.#filter());
     #times = new TimeRange(() => this.#filter());
+    #system = new SystemStreamsToggle(() => this.#filter());
     #direction = element('button', {type: 'button', click: () => this.#turn()});
     #pause = element('button', {type: 'button', 'aria-pressed': 'false', click: () => this.#halt()}, 'Pause');
     #search = element('button', {type: 'button', hidden: true, click: () => this.#stopOrGoOn()}, 'Stop');
@@ -46,10 +48,10 @@ export class EventsView {
         this.element = element('section', {class: 'pane events', 'aria-labelledby': 'events-title'},
             element('div', {class: 'line'}, element('h1', {id: 'events-title'}, 'Events'), this.#times.spans),
             element('form', {role: 'search', submit: (event) => event.preventDefault()},
-                field('Contains', this.#find), field('Stream begins with', this.#prefix), field('Event names', this.#names),
+                field('Contains', this.#find), field('Stream prefix', this.#prefix), field('Event names', this.#names),
                 this.#times.fields),
             element('div', {class: 'line'}, this.#said,
-                element('span', {class: 'buttons'}, this.#search, this.#pause, this.#direction, this.#command)),
+                element('span', {class: 'buttons'}, this.#system.element, this.#search, this.#pause, this.#direction, this.#command)),
             this.#list.element);
     }
 
@@ -68,14 +70,15 @@ export class EventsView {
             }
         }
         this.#times.show(options);
+        this.#system.value = options.system;
         this.#direction.textContent = options.direction === 'oldest' ? 'Oldest first ↑' : 'Newest first ↓';
         void this.#load(this.#scope(options));
     }
 
-    #scope({prefix, names, find, since, until, direction}) {
+    #scope({prefix, names, find, since, until, direction, system}) {
         const number = (value) => value === undefined ? null : Number(value);
         return {prefix, find, names: (names ?? '').split(/[\s,]+/).filter(Boolean), since: number(since), until: number(until),
-            newestFirst: direction !== 'oldest'};
+            newestFirst: direction !== 'oldest', system};
     }
 
     close() {
@@ -94,7 +97,8 @@ export class EventsView {
     }
 
     #filter() {
-        slip(changed(this.#place, {prefix: this.#prefix.value, names: this.#names.value, find: this.#find.value, ...this.#times.options}));
+        slip(changed(this.#place, {prefix: this.#prefix.value, names: this.#names.value, find: this.#find.value,
+            system: this.#system.value, ...this.#times.options}));
     }
 
     #turn() {
@@ -111,7 +115,7 @@ export class EventsView {
         this.#isStopped = false;
         this.#list.toTop();
         this.#list.show(0);
-        this.#said.textContent = 'Looking …';
+        this.#said.textContent = 'Loading …';
         // New events come at the top, and have no end.
         const isFollowing = scope.newestFirst && scope.until === null;
         this.#pause.hidden = !isFollowing;
@@ -207,19 +211,19 @@ export class EventsView {
     #halt() {
         this.#isPaused = !this.#isPaused;
         this.#pause.setAttribute('aria-pressed', String(this.#isPaused));
-        this.#pause.textContent = this.#isPaused ? 'Go on' : 'Pause';
+        this.#pause.textContent = this.#isPaused ? 'Resume' : 'Pause';
         this.#tell();
     }
 
     #tell() {
         const {events, read, reached, hasMore} = this.#history;
         this.#search.hidden = !(this.#isReading || this.#isStopped) || !hasMore;
-        this.#search.textContent = this.#isStopped ? 'Search on' : 'Stop';
+        this.#search.textContent = this.#isStopped ? 'Continue search' : 'Stop';
         const found = this.#new.length + events.length;
         this.#said.textContent = this.#isReading || (this.#isStopped && hasMore)
-            ? `${counted(found, 'event')} so far, ${count(read)} looked at${reached === null ? '' : `, at ${time(reached)}`}${this.#isReading ? ' …' : ''}`
-            : [found === 0 ? 'No event yet' : counted(found, 'event'), ...hasMore ? ['more below'] : [],
-                ...this.#isPaused ? ['paused, and none is lost'] : this.#arrivals ? ['new ones come by themselves'] : []].join(', ');
+            ? `${counted(found, 'event')} found, ${count(read)} scanned${reached === null ? '' : `, reached ${time(reached)}`}${this.#isReading ? ' …' : ''}`
+            : [found === 0 ? 'No events yet' : counted(found, 'event'), ...hasMore ? ['scroll for more'] : [],
+                ...this.#isPaused ? ['live updates paused'] : this.#arrivals ? ['updating live'] : []].join(', ');
     }
 
     /** Everything since the first time that is asked for, and what comes, as any client can have it. */

@@ -1,4 +1,5 @@
 import {text} from './resp.js';
+import {redactPasswords} from './system-streams.js';
 
 /** An event of a reply or a push, with the names that docs/reference/protocol.md has. */
 export function eventOf(map) {
@@ -7,6 +8,7 @@ export function eventOf(map) {
     if (map.erased !== undefined) {
         map.erased = text(map.erased);
     }
+    redactPasswords(map);
     return map;
 }
 

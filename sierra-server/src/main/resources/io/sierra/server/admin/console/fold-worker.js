@@ -53,7 +53,7 @@ function compile(source) {
         made = new Function(`${text}\nreturn project`)();
     }
     if (typeof made !== 'function') {
-        throw new TypeError('this is no function of state and event');
+        throw new TypeError('the code must be a function (state, event) => state');
     }
     return made;
 }

@@ -22,14 +22,15 @@ export class HealthView {
     #session;
     #repetition = new Repetition(() => this.#look());
     #facts = element('dl', {class: 'tiles'});
-    #notes = element('ul', {class: 'notes', 'aria-label': 'What needs somebody'});
+    #notes = element('ul', {class: 'notes', 'aria-label': 'Alerts'});
     #said = element('div', {});
     #names;
     #upkeep;
     #looks = 0;
     #span = element('p', {class: 'said'});
     #restart = element('p', {class: 'said'});
-    #nodes = new Table('Nodes', ['Node', 'State', ['Leads'], ['Lag'], 'Clients connect to', 'Other nodes connect to', 'Version', ['Disk free']]);
+    #nodes = new Table('Nodes', ['Node', 'State', ['Partitions led'], ['Replication lag'], 'Client address', 'Cluster address', 'Version',
+        ['Free disk space']]);
 
     /** Null until it is known whether there is a cluster. */
     #partitions = null;
@@ -39,8 +40,8 @@ export class HealthView {
     #plots = {
         events_per_second: new Plot('Events per second', MOST_VALUES, count),
         commands_per_second: new Plot('Commands per second', MOST_VALUES, count),
-        append_p99_usec: new Plot('Appends, 99 % within', MOST_VALUES, millis),
-        read_p99_usec: new Plot('Reads, 99 % within', MOST_VALUES, millis),
+        append_p99_usec: new Plot('Append latency (p99)', MOST_VALUES, millis),
+        read_p99_usec: new Plot('Read latency (p99)', MOST_VALUES, millis),
     };
 
     constructor(session) {
@@ -87,16 +88,16 @@ export class HealthView {
             Events: count(number('events')),
             Partitions: count(partitions.length),
             // Nothing is wrong with that, it only takes a while.
-            ...number('cluster_partitions_to_move') > 0 && {'On the way to other nodes': count(number('cluster_partitions_to_move'))},
+            ...number('cluster_partitions_to_move') > 0 && {'Partitions to move': count(number('cluster_partitions_to_move'))},
             Clients: count(number('connected_clients')),
             Memory: size(number('used_memory_rss')),
-            'Running for': duration(number('uptime_in_seconds')),
+            Uptime: duration(number('uptime_in_seconds')),
             'Last scrub': moment(number('scrub_last_end_time')) ?? fields.get('scrub_state') ?? '',
-            'Last backup': moment(number('last_backup_time')) ?? 'none known',
+            'Last backup': moment(number('last_backup_time')) ?? 'none recorded',
         }).map(([name, value]) => element('div', {}, element('dt', {}, name), element('dd', {}, value))));
         this.#notes.replaceChildren(...notesOf(fields, number, nodes).map((note) => element('li', {class: 'problem'}, note)));
         const restart = fields.get('cluster_restart');
-        this.#restart.textContent = restart ? `Restart of the next node: ${restart}` : '';
+        this.#restart.textContent = restart ? `Rolling restart status: ${restart}` : '';
         const own = number('cluster_this_node');
         this.#nodes.show(nodes.map((node) => nodeRow(node, node.id === own, partitions)));
         // Those first that need somebody.
@@ -109,7 +110,7 @@ export class HealthView {
 
     #partitionTable(isCluster) {
         const table = new Table('All partitions',
-            ['Partition', ['Events'], '', 'State', ...isCluster ? ['Leader', 'Nodes', ['Lag here']] : []]);
+            ['Partition', ['Events'], '', 'State', ...isCluster ? ['Leader', 'Replicas', ['Lag on this node']] : []]);
         this.#rest.before(table.element);
         return table;
     }
@@ -121,8 +122,8 @@ export class HealthView {
             length = values.length;
             plot.show(values);
         }
-        this.#span.textContent = `The last ${duration(length * secondsPerValue)}, a value for every ${secondsPerValue} seconds.`
-            + (isCluster ? ' Commands and their times are those of this node.' : '');
+        this.#span.textContent = `The charts show the last ${duration(length * secondsPerValue)}, with one sample every ${secondsPerValue} seconds.`
+            + (isCluster ? ' Command rates and latencies cover only this node.' : '');
     }
 }
 
@@ -149,49 +150,49 @@ function notesOf(fields, number, nodes) {
     const notes = nodes.flatMap((node) => {
         const refusal = fields.get(`cluster_refusal_${node.id}`);
         return node.state !== 'up' ? [`Node ${node.id} is down.`]
-            : refusal ? [`Node ${node.id} cannot work with the others: ${refusal}`] : [];
+            : refusal ? [`Node ${node.id} is incompatible with the other nodes: ${refusal}`] : [];
     });
     if (fields.get('cluster_waits_for')) {
-        notes.push(`The cluster has not begun: it waits for node ${fields.get('cluster_waits_for').replaceAll('+', ', ')}.`);
+        notes.push(`The cluster has not formed yet. It is waiting for node ${fields.get('cluster_waits_for').replaceAll('+', ', ')}.`);
     }
     if (fields.get('aof_last_write_status') !== 'ok') {
         const reasons = new Set(numbered(fields, 'bucket_').flatMap(({reason}) => reason ?? []));
-        notes.push(`A bucket takes no appends${reasons.size > 0 ? `: ${[...reasons].join('; ')}` : ''}.`);
+        notes.push(`A bucket is rejecting appends${reasons.size > 0 ? `: ${[...reasons].join('; ')}` : ''}.`);
     }
     if (number('scrub_findings') > 0) {
-        notes.push(`There is damage: ${fields.get('scrub_last_finding')}`);
+        notes.push(`The scrub found corruption: ${fields.get('scrub_last_finding')}`);
     }
     if (number('partitions_failed') > 0) {
-        notes.push(`${counted(number('partitions_failed'), 'partition')} out of service.`);
+        notes.push(`${counted(number('partitions_failed'), 'partition')} offline.`);
     }
     if (number('cluster_partitions_without_leader') > 0) {
-        notes.push(`${counted(number('cluster_partitions_without_leader'), 'partition')} without a leader: they take no appends.`);
+        notes.push(`${counted(number('cluster_partitions_without_leader'), 'partition')} without a leader. Appends to these partitions fail.`);
     }
     if (number('cluster_partitions_without_majority') > 0) {
-        notes.push(`${counted(number('cluster_partitions_without_majority'), 'partition')} without a majority of their nodes.`);
+        notes.push(`${counted(number('cluster_partitions_without_majority'), 'partition')} without a quorum.`);
     }
     if (number('cluster_partitions_with_few_copies') > 0) {
-        notes.push(`${counted(number('cluster_partitions_with_few_copies'), 'partition')} with fewer than ${number('cluster_replication_factor')} copies.`);
+        notes.push(`${counted(number('cluster_partitions_with_few_copies'), 'partition')} with fewer than ${number('cluster_replication_factor')} replicas.`);
     }
     if (number('cluster_partitions_restless') > 0) {
         notes.push(`The leader of ${counted(number('cluster_partitions_restless'), 'partition')} keeps changing.`);
     }
     notes.push(...nodes.filter(({id}) => fields.has(`cluster_wrong_clock_${id}`)).map(({id}) => {
         const seconds = number(`cluster_wrong_clock_${id}`) / 1000;
-        return `The clock of node ${id} is ${Math.abs(seconds).toFixed(1)} s ${seconds > 0 ? 'ahead of' : 'behind'} those of the others.`;
+        return `The clock of node ${id} is ${Math.abs(seconds).toFixed(1)} s ${seconds > 0 ? 'ahead of' : 'behind'} the other nodes.`;
     }));
     if (number('retention_clock_jump_ms') !== 0) {
         notes.push('DAYS policies are paused on this node: its clock jumped by more than a day, or it was stopped for that long. '
             + "Check its clock, then send ERETAIN CLOCK <today's date in UTC> to this node.");
     }
     if (fields.get('index_last_error')) {
-        notes.push(`An index cannot be written: ${fields.get('index_last_error')}`);
+        notes.push(`Failed to write an index: ${fields.get('index_last_error')}`);
     }
     return notes;
 }
 
 function nodeRow(node, isOwn, partitions) {
-    return [isOwn ? [String(node.id), element('small', {}, 'this one')] : String(node.id),
+    return [isOwn ? [String(node.id), element('small', {}, 'this node')] : String(node.id),
         node.state !== 'up' ? element('strong', {class: 'warning'}, node.state)
             : ['up', element('small', {}, agoElement(node.up_since_millis))],
         count(partitions.filter(({leader}) => Number(leader) === node.id).length),
@@ -225,10 +226,10 @@ function isMoving({voters, wanted}) {
 /** Where its copies are, and where they are to be. */
 function nodesOf(one) {
     const list = (nodes) => nodes?.replaceAll('+', ', ') ?? '';
-    return isMoving(one) ? `${list(one.voters)}, moves to ${list(one.wanted)}` : list(one.voters);
+    return isMoving(one) ? `${list(one.voters)}, moving to ${list(one.wanted)}` : list(one.voters);
 }
 
 /** Entries that this node still has to copy. */
 function lagOf({confirmed_index: confirmed, last_index: last}) {
-    return last < 0 ? 'no copy' : count(Math.max(0, confirmed - last));
+    return last < 0 ? 'no replica' : count(Math.max(0, confirmed - last));
 }

@@ -1,5 +1,6 @@
 import {pageOf, partitionPageOf} from './events.js';
 import {ServerError} from './resp.js';
+import {isListed} from './system-streams.js';
 
 /** Events in memory at a time, of all sources together. */
 const AT_A_TIME = 32_000;
@@ -18,7 +19,7 @@ const MOST_STREAMS = 200;
  *     names, and with which text
  * @param onRead told how many events were read, and the time up to which all of them are there
  */
-export async function* inOrder(connection, {stream, key, prefix, newestFirst = false, ...filter}, onRead = () => {}) {
+export async function* inOrder(connection, {stream, key, prefix, system, newestFirst = false, ...filter}, onRead = () => {}) {
     const sources = stream ? [source('stream_version', (options) => pageOf(connection, stream, {...options, key}))]
         : await streamSources(connection, prefix)
             ?? Array.from({length: connection.partitionCount}, (_, partition) =>
@@ -49,7 +50,8 @@ export async function* inOrder(connection, {stream, key, prefix, newestFirst = f
         await null; // lets the commands go: the server works while these events are sorted and used
         ready.sort(compare);
         onRead(lookedAt.reduce((sum, count) => sum + count), Math.abs(end?.time ?? Infinity));
-        yield ready.map(({event}) => event).filter((event) => !prefix || event.stream_id.startsWith(prefix));
+        yield ready.map(({event}) => event)
+            .filter(({stream_id: id}) => (!prefix || id.startsWith(prefix)) && isListed(id, {system, stream, prefix}));
     }
 }
 

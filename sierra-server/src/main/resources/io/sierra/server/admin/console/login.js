@@ -18,7 +18,7 @@ export function loginForm(logIn) {
         try {
             await logIn({user: user.value, password: password.value});
         } catch (refusal) {
-            problem.textContent = refusal.code === 'WRONGPASS' ? 'Wrong name or password, or the user is off.' : refusal.message;
+            problem.textContent = refusal.code === 'WRONGPASS' ? 'Wrong user name or password, or the user is disabled.' : refusal.message;
             problem.hidden = false;
             password.select();
         } finally {
@@ -27,6 +27,6 @@ export function loginForm(logIn) {
     };
     queueMicrotask(() => password.focus());
     return element('form', {class: 'login', submit}, element('h1', {}, 'Log in'),
-        element('p', {}, 'The same user and password as for all clients.'),
+        element('p', {}, 'Use the same user name and password as in any other client.'),
         field('User', user), field('Password', password), problem, button);
 }

@@ -6,6 +6,7 @@ import {HealthView} from './health-view.js';
 import {loginForm} from './login.js';
 import {placeOf} from './place.js';
 import {RetentionView} from './retention-view.js';
+import {forgetLogin, restoreLogin} from './saved-login.js';
 import {Session} from './session.js';
 import {StateView} from './state-view.js';
 import {StreamsView} from './streams-view.js';
@@ -26,6 +27,7 @@ const OLD_NAMES = {live: 'events', partitions: 'health'};
 const content = document.getElementById('content');
 const status = document.getElementById('connection');
 const zone = document.getElementById('zone');
+const logOut = document.getElementById('log-out');
 const session = new Session();
 let current = null;
 
@@ -53,13 +55,14 @@ function show() {
 
 function showZone() {
     zone.textContent = zoneName();
-    zone.title = zoneName() === 'UTC' ? 'Show the times of this browser' : 'Show times in UTC';
+    zone.title = zoneName() === 'UTC' ? 'Show times in the local time zone' : 'Show times in UTC';
 }
 
 function begin() {
     document.getElementById('views').replaceChildren(...Object.entries(VIEWS).map(([name, [title]]) =>
         element('a', {href: `#/${name}`}, title)));
     status.textContent = session.user ?? '';
+    logOut.hidden = session.user === null;
     window.addEventListener('hashchange', show);
     setInterval(refreshAgo, 10_000);
     show();
@@ -68,10 +71,13 @@ function begin() {
 async function open() {
     content.replaceChildren(element('p', {class: 'said'}, 'Connecting …'));
     try {
-        await session.open();
+        await session.open(await restoreLogin());
         begin();
     } catch (problem) {
-        content.replaceChildren(problem.code === 'NOAUTH'
+        if (problem.code === 'WRONGPASS') {
+            forgetLogin();
+        }
+        content.replaceChildren(['NOAUTH', 'WRONGPASS'].includes(problem.code)
             ? loginForm(async (login) => {
                 await session.open(login);
                 begin();
@@ -91,13 +97,18 @@ zone.addEventListener('click', () => {
 });
 showZone();
 
+logOut.addEventListener('click', () => {
+    forgetLogin();
+    location.reload();
+});
+
 // An address of its own would be taken for that of a view.
 document.querySelector('.skip').addEventListener('click', (event) => {
     event.preventDefault();
     content.focus();
 });
 session.addEventListener('lost', () => {
-    status.textContent = 'Not connected, trying again …';
+    status.textContent = 'Disconnected. Reconnecting …';
     status.classList.add('warning');
 });
 session.addEventListener('open', () => {

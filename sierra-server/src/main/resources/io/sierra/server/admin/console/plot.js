@@ -51,6 +51,6 @@ export class Plot {
         this.#line.setAttribute('d', `M${points.join('L')}`);
         this.#area.setAttribute('d', `M${(start * step).toFixed(1)} ${HEIGHT}L${points.join('L')}L${WIDTH} ${HEIGHT}z`);
         this.#value.textContent = this.#shown(value);
-        this.#most.textContent = most > 0 ? `at most ${this.#shown(most)}` : 'none yet';
+        this.#most.textContent = most > 0 ? `peak ${this.#shown(most)}` : 'no data yet';
     }
 }

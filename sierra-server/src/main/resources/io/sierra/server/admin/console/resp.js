@@ -168,7 +168,7 @@ function simple(kind, line) {
         case '#': return line === 't';
         case '_': return null;
         case '+': return line;
-        default: throw new Error(`this is not RESP3: ${kind}${line}`);
+        default: throw new Error(`Invalid RESP3 reply: ${kind}${line}`);
     }
 }
 

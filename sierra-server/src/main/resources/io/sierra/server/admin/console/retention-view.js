@@ -10,7 +10,7 @@ import {upgradeNote} from './trim-button.js';
 /** Time between two looks, each of which goes through the streams of the rules. */
 const LOOK_MILLIS = 30_000;
 
-const KINDS = [['days', 'for some days'], ['events', 'the newest events'], ['asked', 'until XADD asks'], ['forever', 'for ever']];
+const KINDS = [['days', 'for a number of days'], ['events', 'the newest events'], ['asked', 'until XADD trims'], ['forever', 'forever']];
 const EVERYTHING = '*';
 
 /** The rules by which events expire, and what they have freed. */
@@ -20,8 +20,8 @@ export class RetentionView {
     #said = element('p', {class: 'said', role: 'status'});
     #untrimmed = element('p', {class: 'warning untrimmed', hidden: true});
     #paused = element('p', {class: 'warning paused', hidden: true});
-    #none = emptiness('No rules', element('p', {}, 'Events stay until somebody trims their stream.'));
-    #rules = new Table('Rules', ['Streams', 'Keep', ['Events gone'], 'Oldest event', 'Change']);
+    #none = emptiness('No retention policies', element('p', {}, 'Events are kept until you trim their stream.'));
+    #rules = new Table('Retention policies', ['Streams', 'Keep', ['Expired events'], 'Oldest event', 'Action']);
     #pattern = nameInput({name: 'pattern', required: true, placeholder: 'telemetry-*'});
     #kind = choice({name: 'keep', change: () => this.#showKind()}, KINDS, 'days');
     #count = element('input', {name: 'count', type: 'number', min: '1', step: '1', required: true});
@@ -33,11 +33,11 @@ export class RetentionView {
 
     constructor(session) {
         this.#session = session;
-        this.#form = element('form', {class: 'rule', hidden: true, 'aria-label': 'New rule', submit: (event) => {
+        this.#form = element('form', {class: 'rule', hidden: true, 'aria-label': 'New retention policy', submit: (event) => {
             event.preventDefault();
             this.#preview(() => this.#askToAdd());
-        }}, field('Stream, or a prefix and *', this.#pattern), field('Keep', this.#kind), this.#countField,
-            element('button', {}, 'Add rule …'));
+        }}, field('Stream ID or prefix*', this.#pattern), field('Keep', this.#kind), this.#countField,
+            element('button', {}, 'Add policy …'));
         this.element = element('section', {class: 'page', 'aria-labelledby': 'retention-title'},
             element('h1', {id: 'retention-title'}, 'Retention'), this.#said, this.#paused, this.#untrimmed,
             this.#none, this.#rules.element, this.#form, this.#problem);
@@ -75,7 +75,7 @@ export class RetentionView {
         const hasCount = ['days', 'events'].includes(this.#kind.value);
         this.#countField.hidden = !hasCount;
         this.#count.disabled = !hasCount;
-        this.#countField.firstChild.textContent = this.#kind.value === 'days' ? 'Days' : 'Events of each stream';
+        this.#countField.firstChild.textContent = this.#kind.value === 'days' ? 'Days' : 'Events per stream';
     }
 
     async #look() {
@@ -84,7 +84,7 @@ export class RetentionView {
                 .map((rule) => ({...rule, pattern: text(rule.pattern), keep: text(rule.keep)}));
             const gone = this.#known.reduce((sum, rule) => sum + Number(rule.gone), 0);
             this.#said.textContent = this.#known.length === 0 ? ''
-                : `${counted(this.#known.length, 'rule')}, ${counted(gone, 'event')} gone. For each stream the longest pattern counts.`;
+                : `${counted(this.#known.length, 'policy', 'policies')}, ${counted(gone, 'event')} expired. The longest matching pattern applies to each stream.`;
             const warning = this.#known.find((rule) => rule.warning)?.warning;
             this.#paused.hidden = !warning;
             this.#paused.textContent = warning ? `${text(warning)}.` : '';
@@ -103,8 +103,8 @@ export class RetentionView {
         const info = await this.#session.call('INFO', 'stats').catch(() => ''); // a user may lack the right
         const streams = Number(fieldsOf(info).get('untrimmed_streams') ?? 0);
         this.#untrimmed.hidden = streams === 0;
-        this.#untrimmed.textContent = `Since this node started, XADD has asked in vain to trim ${counted(streams, 'stream')}; `
-            + 'its log names the first ones. They grow unless a rule keeps them “until XADD asks”.';
+        this.#untrimmed.textContent = `Since this node started, it has ignored XADD trim options for ${counted(streams, 'stream')}. `
+            + 'The server log names the first of these streams. To allow trimming, add a policy that keeps events “until XADD trims”.';
     }
 
     async #askToAdd() {
@@ -114,16 +114,16 @@ export class RetentionView {
         const earlier = this.#known.find((other) => other.pattern === pattern);
         const isForAll = pattern === EVERYTHING;
         const preview = await this.#session.call('ERETAIN', pattern, ...words, 'DRYRUN');
-        const show = () => question.show(isForAll ? 'Add a rule for all streams?' : 'Add this rule?', 'Add rule', typed.value === pattern);
+        const show = () => question.show(isForAll ? 'Add a policy for all streams?' : 'Add this policy?', 'Add policy', typed.value === pattern);
         const typed = nameInput({name: 'confirmed', input: show});
         const question = new Question([
-            element('p', {}, named(pattern), ` is to keep ${keptBy(rule)}`, earlier ? `, and no longer ${keptBy(earlier)}.` : '.',
-                rule.keep === 'forever' ? '' : ' All other events go, also those that are there now, and cannot be brought back.'),
+            element('p', {}, named(pattern), ` will keep ${keptBy(rule)}`, earlier ? ` instead of ${keptBy(earlier)}.` : '.',
+                rule.keep === 'forever' ? '' : ' All other events, including existing events, will be permanently deleted.'),
             previewOf(preview, rule),
             preview.matched === 0 && preview.complete
                 ? element('p', {class: 'warning unmatched'}, 'The policy would apply to no existing stream. Check the pattern.') : null,
             upgradeNote(this.#known.length === 0),
-            field('The pattern, to confirm', typed)], async () => {
+            field('Type the pattern to confirm', typed)], async () => {
             await this.#session.call('ERETAIN', pattern, ...isForAll ? ['ALL'] : [], ...words);
             this.#pattern.value = '';
             await this.#look();
@@ -136,13 +136,13 @@ export class RetentionView {
         const ofBaseStream = this.#known.find((other) => `${other.pattern}~` === pattern);
         const next = ofBaseStream ?? this.#known.filter((other) => other.pattern !== pattern && other.pattern.endsWith('*')
             && pattern.startsWith(other.pattern.slice(0, -1))).toSorted((a, b) => b.pattern.length - a.pattern.length)[0];
-        new Question([element('p', {}, 'What has gone does not come back. From now on ', named(pattern),
-            ...next ? [' follows the rule ', named(next.pattern), `, which keeps ${keptBy(next)}`,
-                next.keep === 'forever' ? '.' : ': all other events go for good.'] : [' keeps all events.']),
+        new Question([element('p', {}, 'Expired events are not restored. From now on, ', named(pattern),
+            ...next ? [' follows the policy ', named(next.pattern), `, which keeps ${keptBy(next)}`,
+                next.keep === 'forever' ? '.' : '. All other events will be permanently deleted.'] : [' keeps all events.']),
         previewOf(preview, next)], async () => {
             await this.#session.call('ERETAIN', pattern, 'REMOVE');
             await this.#look();
-        }).show('Remove this rule?', 'Remove rule');
+        }).show('Remove this policy?', 'Remove policy');
     }
 }
 
@@ -160,7 +160,7 @@ function previewOf({matched, streams, events, oldest, newest, sample, complete},
             oldest === null ? '' : `, dated ${time(oldest)} to ${time(newest)}`, ': ',
             ...sample.flatMap((name, i) => [i === 0 ? '' : ', ', named(text(name))]), streams > sample.length ? ' and others.' : '.');
     } else {
-        parts.push(policy?.keep === 'asked' ? 'It deletes events only when XADD asks for it.' : 'No event was found that it deletes.');
+        parts.push(policy?.keep === 'asked' ? 'It deletes events only when XADD has MAXLEN or MINID.' : 'The dry run found no events to delete.');
     }
     if (!complete) {
         parts.push(' Not all streams could be examined.');
@@ -169,6 +169,6 @@ function previewOf({matched, streams, events, oldest, newest, sample, complete},
 }
 
 function keptBy({keep, count: number}) {
-    return keep === 'days' ? `the events of ${counted(number, 'day')}` : keep === 'events' ? `the newest ${counted(number, 'event')}`
-        : keep === 'asked' ? 'what XADD does not ask to trim' : 'all events';
+    return keep === 'days' ? `events for ${counted(number, 'day')}` : keep === 'events' ? `the newest ${counted(number, 'event')}`
+        : keep === 'asked' ? 'events until XADD trims them' : 'all events';
 }

@@ -5,22 +5,22 @@ import {textOf} from './content.js';
 const STREAM = '$console';
 const SAVED = 'FoldSaved';
 
-export const OF_ALL = {name: 'Events of each name', code: `(state = {}, event) => {
+export const OF_ALL = {name: 'Count events by name', code: `(state = {}, event) => {
     state[event.event_name] = (state[event.event_name] ?? 0) + 1;
     return state;
 }`};
 
-export const OF_STREAM = {name: 'Last payload, fields together', code: `(state = {}, event) => ({...state, ...event.payload})`};
+export const OF_STREAM = {name: 'Merge payloads', code: `(state = {}, event) => ({...state, ...event.payload})`};
 
 /** Ready for use; they answer the first questions that people have. */
 export const EXAMPLES = [
     OF_ALL,
     OF_STREAM,
-    {name: 'Events of each stream', code: `(state = {}, event) => {
+    {name: 'Count events by stream', code: `(state = {}, event) => {
     state[event.stream_id] = (state[event.stream_id] ?? 0) + 1;
     return state;
 }`},
-    {name: 'Events of each day', code: `(state = {}, event) => {
+    {name: 'Count events by day', code: `(state = {}, event) => {
     const day = new Date(event.timestamp).toISOString().slice(0, 10);
     state[day] = (state[day] ?? 0) + 1;
     return state;
@@ -49,7 +49,7 @@ export async function saveFold(session, fold) {
 export function readFolds(text) {
     const folds = JSON.parse(text);
     if (!Array.isArray(folds)) {
-        throw new Error('This file has no folds in it.');
+        throw new Error('This file contains no exported functions.');
     }
     return folds.filter((fold) => typeof fold?.name === 'string' && typeof fold.code === 'string')
         .map(({name, code}) => ({name, code}));

@@ -1,11 +1,12 @@
 import {Connection, ConnectionLost} from './connection.js';
 import {fieldsOf} from './info.js';
+import {randomId, saveLogin} from './saved-login.js';
 
 const RETRY_MILLIS = 2000;
 
 /**
- * The server, as one user sees it. The password is kept in memory only, for connections that are
- * made anew.
+ * The server, as one user sees it. The password is kept in memory for new connections, and encrypted
+ * for a reload.
  */
 export class Session extends EventTarget {
     #login = null;
@@ -16,12 +17,16 @@ export class Session extends EventTarget {
 
     /** Connects; fails with NOAUTH if one has to log in first. */
     async open(login = this.#login) {
-        const connection = await Connection.open(login);
+        const tab = login && randomId();
+        const connection = await Connection.open(login, undefined, tab);
         this.#login = login;
         this.#connection = connection;
         connection.addEventListener('close', () => this.#onClose());
         // Asked now, so that a command with it can be copied during a click.
         connection.call('INFO', 'server').then((info) => this.port = fieldsOf(info).get('tcp_port'), () => this.port = null);
+        if (login) {
+            await saveLogin(tab, login);
+        }
         this.#tell('open');
     }
 

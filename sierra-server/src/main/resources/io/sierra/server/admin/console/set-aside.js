@@ -6,7 +6,7 @@ import {count, time} from './text.js';
 /** Streams that groups of partitions have set aside, each with a button that gives it out again. */
 export class SetAside {
     #session;
-    #table = new Table('Set aside', ['Group', 'Stream', ['From version'], 'Since', 'Action']);
+    #table = new Table('Parked streams', ['Group', 'Stream', ['From version'], 'Parked since', 'Action']);
     #said = element('div', {});
 
     constructor(session) {
@@ -33,6 +33,6 @@ export function giveOutButton(said, giveOut) {
         said.replaceChildren();
         await giveOut().catch((problem) => said.replaceChildren(failure(problem)));
         button.disabled = false;
-    }}, 'Give out again');
+    }}, 'Redeliver');
     return button;
 }

@@ -17,5 +17,5 @@ export function stateTable(state) {
         element('td', {class: 'share', 'aria-hidden': 'true'}, element('meter', {min: 0, max: Math.max(most, 1), value}))));
     const rest = sorted.length - MOST_ROWS;
     return element('div', {}, element('table', {class: 'numbers'}, element('tbody', {}, rows)),
-        rest > 0 && element('p', {class: 'said'}, `and ${counted(rest, 'smaller one')}`) || '');
+        rest > 0 && element('p', {class: 'said'}, `and ${counted(rest, 'more row')}`) || '');
 }

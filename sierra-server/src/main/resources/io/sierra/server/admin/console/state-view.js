@@ -9,7 +9,7 @@ import {count, counted, time} from './text.js';
 import {TimeRange} from './time-field.js';
 import {tree} from './tree.js';
 
-const SCOPES = [['all', 'All streams'], ['prefix', 'Ids beginning with'], ['stream', 'One stream']];
+const SCOPES = [['all', 'All streams'], ['prefix', 'Streams with a prefix'], ['stream', 'One stream']];
 
 /** What a function makes of events, up to any of them. */
 export class StateView {
@@ -24,14 +24,14 @@ export class StateView {
         input: calmly(() => this.#remember(), 400)});
     #scope = choice({change: () => this.#remember()}, SCOPES, 'all');
     #id = element('input', {autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', change: () => this.#remember()});
-    #idField = field('Id', this.#id);
+    #idField = field('Stream ID or prefix', this.#id);
     #times = new TimeRange(() => this.#remember());
     #run = element('button', {class: 'main'}, 'Run');
     #stop = element('button', {type: 'button', disabled: true, click: () => this.#halt()}, 'Stop');
     #said = element('p', {class: 'said', role: 'status'});
     #slider = element('input', {type: 'range', min: '0', value: '0', input: () => this.#fold?.show(Number(this.#slider.value))});
     #at = element('output', {});
-    #sliderField = element('div', {class: 'slider', hidden: true}, field('After so many events', this.#slider), this.#at);
+    #sliderField = element('div', {class: 'slider', hidden: true}, field('Events applied', this.#slider), this.#at);
     #result = element('div', {class: 'result'});
     #file = element('input', {type: 'file', accept: '.json,application/json', hidden: true, change: () => this.#import()});
 
@@ -44,10 +44,10 @@ export class StateView {
                     event.preventDefault();
                     this.#start();
                 }},
-                    field('Fold', this.#choice),
-                    field('Function of state and event', this.#code,
-                        'An event has the fields of the manual; payload and metadata are read if they are JSON.'),
-                    element('div', {class: 'fields'}, field('Events of', this.#scope), this.#idField),
+                    field('Saved functions and examples', this.#choice),
+                    field('Function (state, event) => state', this.#code,
+                        'Events have the same fields as in ESCAN replies. JSON payloads and metadata are parsed.'),
+                    element('div', {class: 'fields'}, field('Source', this.#scope), this.#idField),
                     element('div', {class: 'fields'}, this.#times.fields), this.#times.spans,
                     element('div', {class: 'line'},
                         element('span', {class: 'buttons'}, this.#run, this.#stop),
@@ -58,7 +58,7 @@ export class StateView {
                     this.#file)),
             element('section', {class: 'pane', 'aria-label': 'Result'}, this.#said, this.#sliderField, this.#result));
         this.#result.append(emptiness('Nothing computed yet',
-            element('p', {}, 'Run a fold to see what the events come to.')));
+            element('p', {}, 'Run a function to compute a state from the events.')));
         this.#list();
         void this.#loadSaved();
     }
@@ -172,7 +172,7 @@ export class StateView {
         this.#slider.setAttribute('aria-valuetext', this.#at.textContent);
         const table = stateTable(state);
         this.#result.replaceChildren(table ?? (state === undefined
-            ? emptiness('No events', element('p', {}, 'Nothing fits: look at the id and the times.'))
+            ? emptiness('No events', element('p', {}, 'No events match. Check the stream ID and the time range.'))
             : tree(state)));
     }
 
@@ -197,7 +197,7 @@ export class StateView {
     }
 
     async #save() {
-        const name = prompt('Name of the fold');
+        const name = prompt('Name of the function');
         if (!name) {
             return;
         }
@@ -210,7 +210,7 @@ export class StateView {
                 await saveFold(this.#session, fold);
             }
             await this.#loadSaved();
-            this.#said.textContent = `${counted(folds.length, 'fold')} saved, for all who use this server.`;
+            this.#said.textContent = `${counted(folds.length, 'function')} saved on the server, where other users can load saved functions.`;
         } catch (problem) {
             this.#said.replaceChildren(failure(problem));
         }

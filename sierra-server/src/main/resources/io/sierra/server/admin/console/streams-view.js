@@ -1,15 +1,17 @@
 import {agoElement} from './ago.js';
+import {appendButton} from './append-button.js';
 import {Catalogue, MOST_SORTED, patiently} from './catalogue.js';
 import {calmly, choice, element, failure, field} from './dom.js';
 import {EventView, placeOfEvent, UUID} from './event-view.js';
 import {eventById} from './events.js';
 import {address, changed, slip} from './place.js';
+import {SystemStreamsToggle} from './system-streams.js';
 import {count, counted} from './text.js';
 import {Timeline} from './timeline.js';
 import {Upkeep} from './upkeep.js';
 import {VirtualList} from './virtual-list.js';
 
-const ORDERS = [['', 'by name'], ['size', 'most events first'], ['time', 'last event first']];
+const ORDERS = [['', 'by name'], ['size', 'most events first'], ['time', 'latest event first']];
 
 /** All streams, the one that was chosen as a timeline, and an event of it. */
 export class StreamsView {
@@ -21,9 +23,10 @@ export class StreamsView {
     #list = new VirtualList({name: 'Streams', rowHeight: 52, row: (index) => this.#row(index),
         onEnd: () => this.#more()});
     #said = element('p', {class: 'said', role: 'status'});
-    #find = element('input', {type: 'search', placeholder: 'any part of it', autocomplete: 'off',
+    #find = element('input', {type: 'search', placeholder: 'any part', autocomplete: 'off',
         spellcheck: 'false', autocapitalize: 'off', input: calmly(() => this.#search())});
     #order = choice({change: () => this.#search()}, ORDERS, '');
+    #system = new SystemStreamsToggle(() => this.#search());
     #timeline;
     #event;
     #upkeep;
@@ -42,12 +45,16 @@ export class StreamsView {
         this.#timeline = new Timeline(session, refreshAll);
         this.#event = new EventView(session, refresh);
         this.#upkeep = new Upkeep(session);
+        const append = appendButton(session, () => ({stream: this.#place.item, key: this.#place.options.get('key')}), (event) => {
+            refreshAll();
+            location.hash = placeOfEvent(event);
+        });
         this.element = element('div', {class: 'panes streams'},
             element('section', {class: 'pane', tabindex: '-1', 'aria-labelledby': 'streams-title'},
-                element('h1', {id: 'streams-title'}, 'Streams'),
+                element('div', {class: 'line'}, element('h1', {id: 'streams-title'}, 'Streams'), append),
                 element('form', {role: 'search', submit: (event) => event.preventDefault()},
-                    field('Stream or event id', this.#find), field('Order', this.#order)),
-                this.#said, this.#list.element),
+                    field('Stream or event ID', this.#find), field('Sort', this.#order)),
+                element('div', {class: 'line'}, this.#said, this.#system.element), this.#list.element),
             this.#timeline.element, this.#event.element, this.#upkeep.element);
     }
 
@@ -58,16 +65,18 @@ export class StreamsView {
         // It was the beginning of an id once, and addresses are kept.
         const prefix = (place.options.get('prefix') ?? '').trim();
         const order = place.options.get('order') ?? '';
+        const system = place.options.get('system');
         const isOpen = place.item !== null;
         const event = place.options.get('event');
         document.title = `${place.item ?? 'Streams'} · SierraDB`;
         this.element.dataset.level = event === null ? isOpen ? 'stream' : 'list' : 'event';
-        if (this.#searched !== `${order} ${prefix}`) {
-            this.#searched = `${order} ${prefix}`;
+        if (this.#searched !== `${system} ${order} ${prefix}`) {
+            this.#searched = `${system} ${order} ${prefix}`;
             if (document.activeElement !== this.#find) {
                 this.#find.value = prefix;
             }
             this.#order.value = order;
+            this.#system.value = system;
             void this.#load(prefix, order);
         } else {
             this.#list.show(this.#streams.length);
@@ -98,14 +107,14 @@ export class StreamsView {
     }
 
     #search() {
-        slip(changed(this.#place, {prefix: this.#find.value, order: this.#order.value}));
+        slip(changed(this.#place, {prefix: this.#find.value, order: this.#order.value, system: this.#system.value}));
     }
 
     async #load(prefix, order) {
         const mine = this.#searched;
         const isWanted = () => this.#searched === mine;
-        const catalogue = new Catalogue(this.#session, prefix);
-        this.#said.textContent = 'Looking …';
+        const catalogue = new Catalogue(this.#session, prefix, this.#system.value);
+        this.#said.textContent = 'Loading …';
         try {
             const event = UUID.test(prefix) ? await eventById(this.#session, prefix) : null;
             if (event && isWanted()) {
@@ -156,14 +165,14 @@ export class StreamsView {
     #tell(hasMore, order) {
         const length = this.#streams.length;
         if (length === 0 && hasMore) {
-            this.#said.textContent = `Looking … ${counted(this.#catalogue?.read ?? 0, 'stream')} so far`;
+            this.#said.textContent = `Searching … ${counted(this.#catalogue?.read ?? 0, 'stream')} scanned`;
         } else if (length === 0) {
-            this.#said.replaceChildren(...this.#find.value ? ['No stream has this in its id.']
-                : ['There are no streams yet. The first event makes one: ', element('code', {}, 'EAPPEND user-1 Registered')]);
+            this.#said.replaceChildren(...this.#find.value ? ['No stream ID contains this text.']
+                : ['There are no streams yet. Append an event to create one: ', element('code', {}, 'EAPPEND user-1 Registered')]);
         } else if (hasMore && order) {
-            this.#said.textContent = `The first ${count(MOST_SORTED)} by name, sorted; a longer text finds the others.`;
+            this.#said.textContent = `Only the first ${count(MOST_SORTED)} streams by name are sorted. Narrow the search to find others.`;
         } else {
-            this.#said.textContent = counted(length, 'stream') + (hasMore ? this.#find.value ? ', looking for more …' : ', and more below' : '');
+            this.#said.textContent = counted(length, 'stream') + (hasMore ? this.#find.value ? ', searching for more …' : ', scroll for more' : '');
         }
     }
 
@@ -173,9 +182,9 @@ export class StreamsView {
 
     #row(index) {
         const stream = this.#streams[index];
-        const {prefix, order} = Object.fromEntries(this.#place.options);
+        const {prefix, order, system} = Object.fromEntries(this.#place.options);
         const key = stream.partition_key;
-        return element('a', {class: 'row', href: address('streams', stream.stream_id, {prefix, order, key}),
+        return element('a', {class: 'row', href: address('streams', stream.stream_id, {prefix, order, system, key}),
             'aria-current': this.#isCurrent(stream) ? 'true' : null},
             element('strong', {}, element('bdi', {}, stream.stream_id)),
             element('small', {}, element('span', stream.hasNamesake ? {title: `partition_key ${key}`} : {},

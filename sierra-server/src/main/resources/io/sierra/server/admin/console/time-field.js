@@ -42,7 +42,7 @@ class TimeField {
         this.#end = end;
         this.element = element('input', {placeholder: 'e.g. 2015-03-31', autocomplete: 'off', change: () => {
             const isWrong = this.element.value.trim() !== '' && parseTime(this.element.value) === null;
-            this.element.setCustomValidity(isWrong ? 'A time like 2015-03-31 14:00, a day or a month' : '');
+            this.element.setCustomValidity(isWrong ? 'Enter a time, day or month, such as 2015-03-31 14:00, 2015-03-31 or 2015-03.' : '');
             if (this.element.reportValidity()) {
                 onChange();
             }
@@ -77,7 +77,7 @@ export class TimeRange {
             'Last hour': () => Date.now() - 60 * MINUTE_MILLIS,
             Today: () => firstMoment(partsOf(Date.now()).slice(0, 3)),
         };
-        this.spans = element('div', {class: 'spans', role: 'group', 'aria-label': 'Times'},
+        this.spans = element('div', {class: 'spans', role: 'group', 'aria-label': 'Time range'},
             Object.entries(spans).map(([name, since]) =>
                 element('button', {type: 'button', class: 'link', click: () => this.#choose(since())}, name)));
     }

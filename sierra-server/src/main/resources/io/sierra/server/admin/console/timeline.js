@@ -61,7 +61,7 @@ export class Timeline {
         this.#place = place;
         this.#back.href = changed({...place, item: null},
             {event: null, direction: null, find: null, since: null, until: null, from: null, to: null, key: null});
-        const {event, prefix, order, ...own} = Object.fromEntries(place.options);
+        const {event, prefix, order, system, ...own} = Object.fromEntries(place.options);
         const wanted = JSON.stringify([place.item, own]);
         if (wanted === this.#shown) {
             this.#list.show(this.#events.length);
@@ -77,7 +77,7 @@ export class Timeline {
         void this.#trim.offer(target);
         this.element.querySelector('.empty')?.remove();
         if (place.item === null) {
-            this.element.append(emptiness('No stream chosen', element('p', {}, 'Its events appear here.')));
+            this.element.append(emptiness('No stream selected', element('p', {}, 'Select a stream to see its events.')));
             return;
         }
         if (document.activeElement !== this.#find) {
@@ -104,7 +104,7 @@ export class Timeline {
     #showRange({from, to}) {
         this.#range.hidden = !from && !to;
         this.#range.replaceChildren(
-            `Versions ${from ?? 0} to ${to ?? 'the last'}. `,
+            `Versions ${from ?? 0} to ${to ?? 'latest'}. `,
             element('a', {href: changed(this.#place, {from: null, to: null})}, 'Show all'));
     }
 
@@ -128,7 +128,7 @@ export class Timeline {
         const length = this.#events.length;
         try {
             while (mine === this.#shown && this.#hasMore && this.#events.length < length + 20) {
-                this.#said.textContent = this.#events.length ? `${this.#found()} …` : 'Looking …';
+                this.#said.textContent = this.#events.length ? `${this.#found()} …` : 'Loading …';
                 await this.#readPage(mine);
                 // The next page may take long, as one event can fill it.
                 if (mine === this.#shown) {
@@ -184,8 +184,8 @@ export class Timeline {
     #found() {
         const length = this.#events.length;
         const {find, since, until, from, to} = Object.fromEntries(this.#place.options);
-        return length === 0 ? find || since || until || from || to ? 'No event fits.' : 'There is no event in this stream.'
-            : counted(length, 'event') + (this.#hasMore ? ', and more below' : '');
+        return length === 0 ? find || since || until || from || to ? 'No events match the filters.' : 'This stream has no events.'
+            : counted(length, 'event') + (this.#hasMore ? ', scroll for more' : '');
     }
 
     #isCurrent({stream_version: version}) {

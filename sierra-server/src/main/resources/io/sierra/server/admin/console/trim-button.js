@@ -1,6 +1,6 @@
 import {choice, element, failure, field} from './dom.js';
 import {Question, nameInput, named} from './question.js';
-import {count, counted} from './text.js';
+import {counted} from './text.js';
 
 const EXTENTS = [['keep', 'all but the newest events'], ['before', 'the events before a version'], ['all', 'the whole stream']];
 
@@ -52,8 +52,8 @@ export class TrimButton {
             numberField.firstChild.textContent = extent.value === 'keep' ? 'Events to keep' : 'First version to keep';
             loss.className = isBeyondEnd ? 'warning' : '';
             loss.replaceChildren(...isBeyondEnd ? [`The stream ends at version ${end - 1}. Enter a version, not a timestamp.`]
-                : going === 0 && !isAll ? ['Nothing goes.'] : lossOf(target.stream, first, before(), end, isAll));
-            question.show(going === 0 && !isAll ? 'Trim this stream?' : `Trim ${events} for good?`, `Trim ${events}`,
+                : going === 0 && !isAll ? ['No events will be deleted.'] : lossOf(target.stream, first, before(), end, isAll));
+            question.show(going === 0 && !isAll ? 'Trim this stream?' : `Permanently delete ${events}?`, `Trim ${events}`,
                 typed.value === target.stream && (going > 0 || isAll));
         };
         const extent = choice({name: 'extent', change: show}, EXTENTS, 'keep');
@@ -64,9 +64,9 @@ export class TrimButton {
         // By version, so that no more goes than the question says if the stream grows meanwhile.
         const before = () => extent.value === 'all' ? end : !/^\d+$/.test(number.value) ? first
             : Math.max(first, Math.min(end, extent.value === 'keep' ? end - Number(number.value) : Number(number.value)));
-        const question = new Question([field('Take away', extent), numberField, loss,
+        const question = new Question([field('Delete', extent), numberField, loss,
             upgradeNote(!life.can_expire),
-            field('Id of the stream, to confirm', typed)], async () => {
+            field('Type the stream ID to confirm', typed)], async () => {
             await this.#call('ETRIM', target, ...extent.value === 'all' ? ['ALL'] : ['BEFORE', before()]);
             this.#onTrimmed();
         });
@@ -77,15 +77,15 @@ export class TrimButton {
 /** What to know before events expire; it is a warning the first time. */
 export function upgradeNote(isFirst) {
     return element('p', {class: isFirst ? 'warning' : 'said'},
-        'Upgrade all programs that write first: older Java clients would make a state of the events that are left.',
-        isFirst ? ' Older servers cannot open this store afterwards.' : '');
+        'First upgrade all applications that append events. Older Java clients would rebuild an incorrect state from the remaining events.',
+        isFirst ? ' Older servers cannot open this store afterward.' : '');
 }
 
 function lossOf(stream, first, before, end, isAll) {
     const versions = before - first === 1 ? `version ${first}` : `versions ${first} to ${before - 1}`;
     return isAll
-        ? ['All events of ', named(stream), before > first ? `, ${versions}` : '', ', those that come until you confirm, and its '
-            + 'snapshots cannot be brought back. The name can be used again; versions go on.']
-        : ['Of ', named(stream), `, ${versions} cannot be brought back. ${count(end - before)} ${end - before === 1 ? 'stays' : 'stay'}. `
-            + 'A program that makes a state of this stream needs a snapshot that covers what goes.'];
+        ? ['All events of ', named(stream), before > first ? `, ${versions}` : '', ', will be permanently deleted, along with its '
+            + 'snapshots and any events appended before you confirm. You can reuse the stream ID, and version numbers will continue.']
+        : ['In ', named(stream), `, ${versions} will be permanently deleted. ${counted(end - before, 'event')} will remain. `
+            + 'An application that rebuilds state from this stream needs a snapshot that covers the deleted events.'];
 }

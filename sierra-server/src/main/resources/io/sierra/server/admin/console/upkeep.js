@@ -18,10 +18,10 @@ const MOST_GROUPS = 8;
 export class Upkeep {
     #session;
     #repetition = new Repetition(() => this.#look(), LOOK_MILLIS);
-    #backup = new Card('Last good backup');
-    #erasures = new Card('Erasures');
-    #groups = new Card('Groups');
-    #archive = new Card('Archive');
+    #backup = new Card('Last successful backup');
+    #erasures = new Card('Pending deletions');
+    #groups = new Card('Consumer groups');
+    #archive = new Card('Cold storage');
     #eraseDelayMillis = Infinity;
     #isWanted = false;
 
@@ -53,7 +53,7 @@ export class Upkeep {
             await this.#archive.show(async () => archiveLines(fields));
             return backupLines(fields);
         });
-        await this.#groups.show(async () => groupLines(await this.#call('ESUBS', 'GROUPS')));
+        await this.#groups.show(async () => groupLines(await this.#call('ESUBS', 'GROUPS'), await this.#call('ESUBS', 'WORKERS', 0)));
         await this.#erasures.show(async () => erasureLines(await this.#call('EERASED'), this.#eraseDelayMillis));
     }
 
@@ -84,7 +84,7 @@ class Card {
         }
         const lines = await find().catch((problem) => {
             this.#isRefused = problem.code === 'NOPERM';
-            return [line('Not known now', false, problem.message)];
+            return [line('Unavailable', false, problem.message)];
         });
         const fresh = element('ul', {}, lines);
         if (!fresh.isEqualNode(this.#lines)) {
@@ -108,9 +108,9 @@ function since(millis) {
 function backupLines(fields) {
     const millis = 1000 * Number(fields.get('last_backup_time'));
     const isCluster = fields.has('cluster_this_node');
-    const others = isCluster && 'Backups of other nodes are not known here.';
+    const others = isCluster && 'Backups of other nodes are not shown.';
     return [millis > 0 ? line(`${since(millis)} ago`, Date.now() - millis > OLD_BACKUP_MILLIS, time(millis), others)
-        : line(isCluster ? 'None of this node' : 'None known', !isCluster, others)];
+        : line(isCluster ? 'None recorded on this node' : 'None recorded', !isCluster, others)];
 }
 
 /** Each node has its own; there are no lines without one. */
@@ -120,8 +120,8 @@ function archiveLines(fields) {
     }
     const [archived, local, due] = ['archive_bytes', 'archive_local_bytes', 'archive_due_segments'].map((name) => Number(fields.get(name)));
     const problem = fields.get('archive_last_error');
-    return [line(`${size(archived)} archived, ${size(local)} in the data directory`, Boolean(problem), problem,
-        due > 0 && `${counted(due, 'segment')} still to move.`, fields.has('cluster_this_node') && 'Of this node.')];
+    return [line(`${size(archived)} in cold storage, ${size(local)} in the data directory`, Boolean(problem), problem,
+        due > 0 && `${counted(due, 'segment')} waiting to be moved.`, fields.has('cluster_this_node') && 'This node only.')];
 }
 
 /** Nodes that say the same have one line. */
@@ -131,36 +131,41 @@ function erasureLines(nodes, delayMillis) {
         const [{waiting, oldest, waits_for: problem}] = same;
         const names = `${same.length === 1 ? 'node' : 'nodes'} ${same.map(({node}) => node).join(', ')}`;
         if (waiting === null) {
-            return line(`Not known of ${names}`, true, text(problem));
+            return line(`Unknown for ${names}`, true, text(problem));
         }
         const isLate = oldest !== null && Date.now() - oldest > delayMillis + LATE_ERASURE_MILLIS;
-        return line(`${count(waiting)} ${waiting === 1 ? 'waits' : 'wait'}${nodes.length > 1 ? ` for ${names}` : ''}`,
-            isLate || text(problem) !== '', oldest !== null && `The oldest was ordered ${since(oldest)} ago.`, text(problem));
+        return line(`${count(waiting)} pending${nodes.length > 1 ? ` on ${names}` : ''}`,
+            isLate || text(problem) !== '', oldest !== null && `The oldest was requested ${since(oldest)} ago.`, text(problem));
     });
-    return lines.length > 0 ? lines : [line('None waits', false)];
+    return lines.length > 0 ? lines : [line('None', false)];
 }
 
 /** Those first that need somebody, then those that lag most. */
-function groupLines(groups) {
-    const shown = groups.map((group) => ({...group, troubles: troublesOf(group)}))
+function groupLines(ofPartitions, ofStreams) {
+    const groups = [
+        ...ofPartitions.map((group) => ({...group, troubles: troublesOf(group), detail: counted(group.members.length, 'member')})),
+        ...ofStreams.map((group) => ({...group, detail: `${counted(group.consumers, 'consumer')} on stream ${text(group.stream_id)}`,
+            troubles: group.set_aside > 0 ? [`${counted(group.set_aside, 'entry', 'entries')} parked.`] : []})),
+    ];
+    const shown = groups
         .toSorted((a, b) => Math.sign(b.troubles.length) - Math.sign(a.troubles.length) || b.lag - a.lag)
         .slice(0, MOST_GROUPS)
-        .map(({group, lag, members, troubles}) => line(`${text(group)}: ${counted(lag, 'event')} behind`, troubles.length > 0,
-            ...troubles.length > 0 ? troubles : [counted(members.length, 'member')]));
+        .map(({group, lag, detail, troubles}) => line(`${text(group)}: ${counted(lag, 'event')} behind`, troubles.length > 0,
+            detail, ...troubles));
     if (groups.length > MOST_GROUPS) {
         shown.push(element('li', {}, element('a', {href: '#/consumers'}, `and ${count(groups.length - MOST_GROUPS)} more`)));
     }
-    return shown.length > 0 ? shown : [line('There are none', false)];
+    return shown.length > 0 ? shown : [line('None', false)];
 }
 
 /** What is wrong with a group of ESUBS GROUPS, in sentences. */
 export function troublesOf({members, unreadable, last_timeout: timeout, set_aside: aside}) {
     return [
-        members.length === 0 && 'It has no members.',
-        ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} hangs: nothing acknowledged for ${since(hang.time)}.`),
+        members.length === 0 && 'The group has no members.',
+        ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} is stalled: no acknowledgment for ${since(hang.time)}.`),
         timeout && Date.now() - timeout.time < RECENT_TIMEOUT_MILLIS
-            && `${text(timeout.client)} was silent, and lost its events ${since(timeout.time)} ago.`,
-        aside && `${counted(aside.length, 'stream')} set aside.`,
+            && `${text(timeout.client)} timed out ${since(timeout.time)} ago, and its partitions were reassigned.`,
+        aside && `${counted(aside.length, 'stream')} parked.`,
         unreadable && `No member can read ${unreadable.length === 1 ? `partition ${unreadable[0]}` : counted(unreadable.length, 'partition')}.`,
     ].filter(Boolean);
 }

@@ -1,4 +1,5 @@
 import {element, failure} from './dom.js';
+import {streamGroupActions} from './group-actions.js';
 import {text} from './resp.js';
 import {giveOutButton} from './set-aside.js';
 import {Table} from './table.js';
@@ -13,7 +14,7 @@ const BATCH_IDS = 1000;
 /** Groups of workers on streams, with a button for the entries that one has set aside. */
 export class Workers {
     #session;
-    #table = new Table('Workers on streams', ['Stream', 'Group', ['Lag'], ['Pending'], ['Consumers'], 'Set aside', 'Action']);
+    #table = new Table('Consumer groups (XREADGROUP)', ['Stream', 'Group', ['Lag'], ['Pending'], ['Consumers'], 'Parked', 'Actions']);
     #said = element('div', {});
     #problem = element('div', {});
 
@@ -25,19 +26,21 @@ export class Workers {
     /** Shows its own failure, as the rest of the page does not depend on it. */
     async look() {
         try {
-            this.#table.show((await this.#session.call('ESUBS', 'WORKERS', SHOWN_IDS)).map((one) => this.#row(one)));
+            const groups = await this.#session.call('ESUBS', 'WORKERS', SHOWN_IDS);
+            const actions = groups.length > 0 && await streamGroupActions(this.#session, () => this.look());
+            this.#table.show(groups.map((one) => this.#row(one, actions)));
             this.#problem.replaceChildren();
         } catch (problem) {
             this.#problem.replaceChildren(failure(problem));
         }
     }
 
-    #row({stream_id: id, group: name, lag, pending, consumers, set_aside: aside, set_aside_ids: ids}) {
+    #row({stream_id: id, group: name, lag, pending, consumers, set_aside: aside, set_aside_ids: ids}, actions) {
         const [stream, group] = [text(id), text(name)];
         return [element('bdi', {}, stream), element('bdi', {}, group), count(lag), count(pending), count(consumers),
             aside === 0 ? 'none' : [element('strong', {class: 'warning'}, count(aside)),
                 element('small', {}, ids.map(text).join(', ') + (aside > ids.length ? ', …' : ''))],
-            aside === 0 ? '' : giveOutButton(this.#said, () => this.#giveOut(stream, group))];
+            [...aside === 0 ? [] : [giveOutButton(this.#said, () => this.#giveOut(stream, group))], ...actions(stream, group)]];
     }
 
     /** Asks anew, so that nothing is taken from a worker that has it by now. */
