@@ -86,7 +86,8 @@ public final class AdminListener implements AutoCloseable {
             throws IOException {
         ConsoleVisitors visitors = new ConsoleVisitors(names);
         Metrics metrics = new Metrics(node, frontEnd, workers);
-        TabKeys keys = new TabKeys(System::nanoTime);        AdminListener listener =
+        TabKeys keys = new TabKeys(System::nanoTime);
+        AdminListener listener =
                 new AdminListener(
                         address,
                         new AdminConnections(

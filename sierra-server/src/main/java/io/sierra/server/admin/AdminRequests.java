@@ -90,19 +90,24 @@ final class AdminRequests extends SimpleChannelInboundHandler<FullHttpRequest> {
             return pages.page(path, request.headers());
         } catch (IOException | RuntimeException e) {
             LOG.warn("failed to serve {} on the admin port", path, e);
-            return Page.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "internal error: see the server log");
+            return Page.text(
+                    HttpResponseStatus.INTERNAL_SERVER_ERROR, "internal error: see the server log");
         }
     }
 
     private static Page problemWith(Throwable cause) {
         return switch (cause) {
             case TooLongHttpLineException _ ->
-                    Page.text(HttpResponseStatus.REQUEST_URI_TOO_LONG, "the request URL is too long");
+                    Page.text(
+                            HttpResponseStatus.REQUEST_URI_TOO_LONG, "the request URL is too long");
             case TooLongHttpHeaderException _ ->
                     Page.text(
                             HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
                             "the request headers are too large");
-            default -> Page.text(HttpResponseStatus.BAD_REQUEST, "invalid HTTP request: this is the admin port, not the client port");
+            default ->
+                    Page.text(
+                            HttpResponseStatus.BAD_REQUEST,
+                            "invalid HTTP request: this is the admin port, not the client port");
         };
     }
 

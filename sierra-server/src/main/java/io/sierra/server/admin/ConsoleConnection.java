@@ -61,7 +61,8 @@ final class ConsoleConnection {
                         && VERSION.equals(headers.get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))
                         && headers.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY);
         if (!asksForIt) {
-            return Page.text(HttpResponseStatus.BAD_REQUEST, "this URL accepts only WebSocket connections");
+            return Page.text(
+                    HttpResponseStatus.BAD_REQUEST, "this URL accepts only WebSocket connections");
         }
         String reason = visitors.refusalOfHost(headers);
         if (reason == null) {

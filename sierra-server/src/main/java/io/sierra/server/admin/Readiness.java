@@ -24,7 +24,8 @@ record Readiness(String reason) {
         long readable =
                 IntStream.range(0, partitions).filter(id -> node.failureOf(id) == null).count();
         if (2 * readable < partitions) {
-            return new Readiness("only %d of %d partitions are readable".formatted(readable, partitions));
+            return new Readiness(
+                    "only %d of %d partitions are readable".formatted(readable, partitions));
         }
         List<NodeStatus.BucketStatus> buckets = node.status().buckets();
         long failed = buckets.stream().filter(bucket -> bucket.state().equals("failed")).count();
@@ -47,8 +48,7 @@ record Readiness(String reason) {
         int led = known - new ClusterHealth(cluster).withoutLeader().size();
         return new Readiness(
                 2 * led < known
-                        ? "only %d of %d partitions have a reachable leader"
-                                .formatted(led, known)
+                        ? "only %d of %d partitions have a reachable leader".formatted(led, known)
                         : "");
     }
 }

@@ -32,7 +32,8 @@ final class ConsoleTest {
 
     /** Session storage, and its ciphertext read as text. */
     private static final String STORED_TEXT =
-            "sessionStorage.login + String.fromCharCode(...JSON.parse(sessionStorage.login).ciphertext)";
+            "sessionStorage.login +"
+                    + " String.fromCharCode(...JSON.parse(sessionStorage.login).ciphertext)";
 
     private static Browser browser;
     private static ConsoleServer server;
@@ -365,7 +366,8 @@ final class ConsoleTest {
         browser.evaluate(
                 "(e => { e.value = 1; e.dispatchEvent(new Event('change')); })"
                         + "(document.querySelector('.compared input'))");
-        browser.await(".event details.part > summary", "Version 1 has a different event name: Sold");
+        browser.await(
+                ".event details.part > summary", "Version 1 has a different event name: Sold");
     }
 
     @Test
@@ -450,7 +452,9 @@ final class ConsoleTest {
         assertThat(browser.evaluate("document.querySelector('.event pre').innerText.length"))
                 .isEqualTo("65536");
         browser.click(".event .part p button");
-        browser.await(".event .part", "Showing the first 2.0 MiB of 8.0 MiB. Download it to see the rest.");
+        browser.await(
+                ".event .part",
+                "Showing the first 2.0 MiB of 8.0 MiB. Download it to see the rest.");
     }
 
     @Test

@@ -78,7 +78,8 @@ final class ExpiryConsoleTest {
         assertThat(browser.textOf("dialog"))
                 .contains(
                         "Permanently delete 3 events?",
-                        "In " + STREAM + ", versions 0 to 2 will be permanently deleted.", "2 events will remain.")
+                        "In " + STREAM + ", versions 0 to 2 will be permanently deleted.",
+                        "2 events will remain.")
                 .contains("First upgrade all applications that append events");
         assertThat(browser.textOf("dialog button.main:disabled")).isEqualTo("Trim 3 events");
         client.callWithText("EAPPEND", STREAM, "Named", "number 5");

@@ -131,7 +131,8 @@ final class UpkeepTest {
             assertThat(browser.textOf("[aria-label='Consumer groups']"))
                     .containsPattern(GROUP + ": \\d+ events behind")
                     .contains("mailer-2 is stalled: no acknowledgment for")
-                    .containsPattern("mailer-1 timed out .* ago, and its partitions were reassigned");
+                    .containsPattern(
+                            "mailer-1 timed out .* ago, and its partitions were reassigned");
 
             assertThat(client.call("ACL", "SETUSER", "default", "-@erase")).isEqualTo("+OK\r\n");
             browser.open(server.page());
@@ -160,7 +161,8 @@ final class UpkeepTest {
         try (Browser browser = new Browser()) {
             browser.open(server.page() + "#/consumers");
             browser.await("[aria-label='Parked streams']", "<i>客户");
-            assertThat(browser.textOf("[aria-label='Consumer groups (EPSUB)']")).contains("1 stream parked.");
+            assertThat(browser.textOf("[aria-label='Consumer groups (EPSUB)']"))
+                    .contains("1 stream parked.");
             browser.click("[aria-label='Parked streams'] button");
             RealCluster.await("it is given out", () -> metrics().contains(metric + "0.0"));
         }
@@ -210,7 +212,9 @@ final class UpkeepTest {
                     })()
                     """);
 
-            browser.await("[aria-label='Pending deletions'] span:not(.warning)", "2 pending on nodes 0, 2");
+            browser.await(
+                    "[aria-label='Pending deletions'] span:not(.warning)",
+                    "2 pending on nodes 0, 2");
             browser.await("[aria-label='Pending deletions'] .warning", "1 pending on node 3");
             assertThat(browser.textOf("[aria-label='Pending deletions']"))
                     .contains("disk full", "Unknown for node 4\nit is down");

@@ -30,8 +30,8 @@ export class ConsumersView {
         this.#workers = new Workers(session);
         this.element = element('section', {class: 'page', 'aria-labelledby': 'consumers-title'},
             element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said,
-            this.#nobody, this.#groups.element, this.#setAside.element, this.#workers.element,
-            this.#subscriptions.element, this.#clients.element);
+            this.#groups.element, this.#setAside.element, this.#workers.element,
+            this.#subscriptions.element, this.#clients.element, this.#nobody);
         this.#nobody.hidden = true;
     }
 

@@ -33,7 +33,7 @@ export class EventsView {
     #timer = null;
     #prefix = searchField('e.g. user-', () => this.#filter());
     #names = searchField('e.g. Placed Paid', () => this.#filter());
-    #find = searchField('payload, metadata, name or ID', () => this.#filter());
+    #find = searchField('text in any field', () => this.#filter());
     #times = new TimeRange(() => this.#filter());
     #system = new SystemStreamsToggle(() => this.#filter());
     #direction = element('button', {type: 'button', click: () => this.#turn()});

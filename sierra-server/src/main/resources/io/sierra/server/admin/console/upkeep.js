@@ -143,7 +143,8 @@ function erasureLines(nodes, delayMillis) {
 /** Those first that need somebody, then those that lag most. */
 function groupLines(ofPartitions, ofStreams) {
     const groups = [
-        ...ofPartitions.map((group) => ({...group, troubles: troublesOf(group), detail: counted(group.members.length, 'member')})),
+        ...ofPartitions.map((group) => ({...group, troubles: troublesOf(group),
+            detail: group.members.length > 0 && counted(group.members.length, 'member')})),
         ...ofStreams.map((group) => ({...group, detail: `${counted(group.consumers, 'consumer')} on stream ${text(group.stream_id)}`,
             troubles: group.set_aside > 0 ? [`${counted(group.set_aside, 'entry', 'entries')} parked.`] : []})),
     ];
