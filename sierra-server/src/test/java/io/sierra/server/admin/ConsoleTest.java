@@ -64,6 +64,7 @@ final class ConsoleTest {
 
         browser.type("input[type=search]", "user-012");
 
+        browser.await(".streams a.row", "user-0120"); // "310 streams" contains "10 streams"
         browser.await(".streams .said", "10 streams");
         browser.click("a.row[href*='user-0123']");
         browser.await("#timeline-title", "user-0123");
@@ -160,6 +161,7 @@ final class ConsoleTest {
 
         browser.type("input[type=search]", "zÜRich");
 
+        browser.await(".streams a.row", "客户-Zürich-0001"); // "311 streams" contains "1 stream"
         browser.await(".streams .said", "1 stream");
         browser.click("a.row");
         browser.await("#timeline-title", "客户-Zürich-0001");
