@@ -8,7 +8,7 @@ build() {
   program=$1
   project=$2
   shift 2
-  echo "$program: building, which takes a minute or more; libraries that are missing are downloaded" >&2
+  echo "$program: building, which takes a minute or more; missing libraries are downloaded" >&2
   # A pipe has the status of its last command, so a failure is told beside it.
   failure=$(
     {

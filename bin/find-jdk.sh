@@ -62,9 +62,9 @@ find_jdk() {
     ! { sh "$root/bin/install-jdk" && find_installed_jdk "$1"; } || return 0
   fi
   echo "A JDK of version $SIERRA_JDK_VERSION or later is needed, and none was found in JAVA_HOME, on the PATH," >&2
-  echo "in /usr/lib/jvm, ~/.jdks or SDKMAN. This installs one where it is found:" >&2
+  echo "in /usr/lib/jvm, ~/.jdks or SDKMAN. To install one, run:" >&2
   printf '\n    %s\n\n' "$(line_that_installs)" >&2
-  [ "$1" != java ] || echo "For Linux, a release also has archives with a Java of their own." >&2
+  [ "$1" != java ] || echo "For Linux, each release also has archives that include Java." >&2
   return 1
 }
 
@@ -104,7 +104,7 @@ use_own_java() {
   loader=/lib64/ld-linux-x86-64.so.2
   [ "$processor" = x86_64 ] || loader=/lib/ld-linux-$processor.so.1
   if [ "$(uname -sm)" != "Linux $processor" ] || [ ! -e "$loader" ]; then
-    echo "sierradb: the Java in this archive is for Linux with glibc on $processor; here, take the archive without Java" >&2
+    echo "sierradb: the bundled Java requires Linux with glibc on $processor; on this system, use the archive without Java" >&2
     return 1
   fi
   JAVA_HOME=$1

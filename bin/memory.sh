@@ -63,7 +63,7 @@ choose_heap() {
   elif [ "$memory_mb" -ge "$SIERRA_LEAST_MEMORY_MB" ]; then
     heap_mb=$((memory_mb / 4))
   else
-    echo "sierradb: a server needs $SIERRA_LEAST_MEMORY_MB MB of memory or more, and may use $memory_mb MB here" >&2
+    echo "sierradb: the server needs at least $SIERRA_LEAST_MEMORY_MB MB of memory, but only $memory_mb MB are available" >&2
     return 1
   fi
   [ "$heap_mb" -ge "$SIERRA_LEAST_HEAP_MB" ] || heap_mb=$SIERRA_LEAST_HEAP_MB

@@ -13,7 +13,7 @@ data=/app/data
 if [ "$(id -u)" = 0 ]; then
   if [ "$(stat -c %u "$data")" = 0 ]; then
     chown -R sierradb:sierradb "$data" || {
-      echo "entrypoint.sh: cannot give $data to the user sierradb; use docker run --user instead" >&2
+      echo "entrypoint.sh: cannot change the owner of $data to sierradb; use docker run --user instead" >&2
       exit 1
     }
   fi

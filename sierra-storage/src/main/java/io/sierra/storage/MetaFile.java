@@ -239,10 +239,15 @@ public record MetaFile(
             UUID source, int partitionCount, int bucketCount, long segmentSizeBytes) {
         return new MetaFile(
                 FORMAT_VERSION,
-                new UUID(source.getMostSignificantBits(), source.getLeastSignificantBits() ^ 1),
+                storeIdOfEvents(source),
                 partitionCount,
                 bucketCount,
                 segmentSizeBytes);
+    }
+
+    /** ID of the store that {@link #ofEvents} makes from the store with this ID. */
+    public static UUID storeIdOfEvents(UUID source) {
+        return new UUID(source.getMostSignificantBits(), source.getLeastSignificantBits() ^ 1);
     }
 
     /** Whether the store was made by a release whose servers have users. */

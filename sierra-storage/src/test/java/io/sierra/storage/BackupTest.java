@@ -403,7 +403,7 @@ final class BackupTest {
 
         assertThat(second.damages()).isEmpty();
         assertThat(damages)
-                .anyMatch(text -> text.contains("partition 1 is out of service"))
+                .anyMatch(text -> text.contains("partition 1 is offline"))
                 .anyMatch(text -> text.contains("0000000000/data.evts is missing"));
     }
 
@@ -462,7 +462,7 @@ final class BackupTest {
 
         assertThat(damages).singleElement().asString().contains("0000000001/data.evts is missing");
         assertThatThrownBy(() -> restored(manifest))
-                .hasMessageContaining("is not whole")
+                .hasMessageContaining("is incomplete")
                 .hasMessageContaining("0000000001/data.evts is missing");
     }
 
@@ -501,11 +501,11 @@ final class BackupTest {
         backUp();
         target.flipBits("manifests/" + first + ".json", 200, 1);
 
-        assertThatThrownBy(() -> manifest(first)).hasMessageContaining("is damaged");
+        assertThatThrownBy(() -> manifest(first)).hasMessageContaining("is corrupt");
         try (BackupTarget backups = BackupTarget.openOrCreate(target, storeId())) {
             assertThat(backups.contents().problems()).hasSize(1);
             assertThatThrownBy(() -> backups.prune(OptionalInt.of(1)))
-                    .hasMessageContaining("nothing is removed");
+                    .hasMessageContaining("no backups were removed");
         }
         assertThat(target.list("manifests")).hasSize(2);
     }
@@ -522,7 +522,7 @@ final class BackupTest {
                         .getBytes(StandardCharsets.UTF_8));
 
         assertThatThrownBy(() -> manifest(id))
-                .hasMessageContaining("has format version 1 and this program reads 2");
+                .hasMessageContaining("has format version 1, but this release reads only versions 2");
     }
 
     @ParameterizedTest
@@ -532,14 +532,14 @@ final class BackupTest {
         AtomicFile.write(
                 target, "manifests/" + id + ".json", contents.getBytes(StandardCharsets.UTF_8));
 
-        assertThatThrownBy(() -> manifest(id)).hasMessageContaining(id + ".json is damaged");
+        assertThatThrownBy(() -> manifest(id)).hasMessageContaining(id + ".json is corrupt");
     }
 
     @Test
     void targetOfAnotherStore_isRefused() throws IOException {
         backUp();
         assertThatThrownBy(() -> BackupTarget.openOrCreate(target, new UUID(1, 2)))
-                .hasMessageContainingAll("holds backups of store " + storeId(), "name another");
+                .hasMessageContainingAll("contains backups of store " + storeId(), "use a separate target");
         assertThatThrownBy(() -> BackupTarget.openOrCreate(disk.disk(), storeId()))
                 .isInstanceOf(IOException.class);
     }
@@ -565,7 +565,7 @@ final class BackupTest {
         full.faults().setUsableBytes(300_000);
 
         assertThatThrownBy(() -> backUpTo(full))
-                .hasMessageContaining("has not enough room: the backup needs ");
+                .hasMessageContainingAll("not enough disk space in ", ": the backup needs ");
         assertThat(target.list("segments/00000")).isEmpty();
     }
 

@@ -95,7 +95,7 @@ final class ChoiceOfCopiesTest {
         RepairPlan plan = restore();
 
         assertThat(plan.segments()).isEmpty();
-        assertThat(plan.problems()).anyMatch(problem -> problem.contains("nothing proves"));
+        assertThat(plan.problems()).anyMatch(problem -> problem.contains("cannot be verified"));
     }
 
     /** The copy has a durable end where the store has the filler of its hole. */

@@ -278,8 +278,8 @@ final class EventBackupTest {
         source.close();
         source = new StoreOnDisk(OPTIONS);
         append(3);
-        assertThatThrownBy(this::backUp).hasMessageContaining("name another target");
+        assertThatThrownBy(this::backUp).hasMessageContaining("use a new target");
         append(6);
-        assertThatThrownBy(this::backUp).hasMessageContaining("is another one: name another");
+        assertThatThrownBy(this::backUp).hasMessageContaining("differs from the last backup: use a new");
     }
 }

@@ -274,7 +274,7 @@ final class ExpiredListsTest {
             assertThat(Heard.ofVerify(twin).findings)
                     .singleElement()
                     .asString()
-                    .contains("events of partition 0 are gone, but no order");
+                    .contains("events of partition 0 were removed by compaction, but no tombstone");
         }
     }
 

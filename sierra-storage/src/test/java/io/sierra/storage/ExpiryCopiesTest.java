@@ -665,7 +665,7 @@ final class ExpiryCopiesTest {
         assertThat(plan.problems())
                 .singleElement()
                 .asString()
-                .contains("orders which this store may not have");
+                .contains("tombstones may be missing from this store");
         assertThat(stateOf(device)).isEqualTo(then);
     }
 
@@ -691,7 +691,7 @@ final class ExpiryCopiesTest {
             assertThat(stateOf(device)).as("%s", frame).isEqualTo(state);
             try (StoreWithOrders store = new StoreWithOrders(device)) {
                 assertThatThrownBy(() -> backUpEventsToNewTarget(store))
-                        .hasMessageContaining("a loss was accepted");
+                        .hasMessageContaining("an accepted data loss");
             }
         }
     }

@@ -347,7 +347,7 @@ final class RepairTest {
         assertThat(plan.lost().stream().flatMap(f -> f.losses().stream())).contains(lost);
         assertThat(new RepairReport(StoreFiles.open(disk.disk()), plan).lines())
                 .anyMatch(line -> line.startsWith("LOST: memory:/buckets/00000/segments/"))
-                .anyMatch(line -> line.contains("stay out of service"));
+                .anyMatch(line -> line.contains("stay offline"));
         assertThat(verify(disk.disk())).isNotEmpty();
     }
 
@@ -381,7 +381,7 @@ final class RepairTest {
 
         assertThat(plan.segments()).isEmpty();
         assertThat(plan.lost()).isNotEmpty();
-        assertThat(plan.problems()).anyMatch(p -> p.contains("does not end as the next segment"));
+        assertThat(plan.problems()).anyMatch(p -> p.contains("its end does not match the start of the next segment"));
     }
 
     /** Backs up a copy of the store whose owner has accepted the same loss. */
@@ -415,7 +415,7 @@ final class RepairTest {
         assertThat(linesOf(plan))
                 .anyMatch(line -> line.startsWith("restored: memory:/"))
                 .anyMatch(line -> line.contains("end of the log should be known but is not"))
-                .anyMatch(line -> line.contains("what came behind that, if anything, is in no"))
+                .anyMatch(line -> line.contains("any later data is not in the given"))
                 .doesNotContain("nothing is lost");
         assertThat(plan(disk.disk()).isEmpty()).isTrue();
         assertThat(plan(disk.disk()).lost()).isNotEmpty();
@@ -503,7 +503,7 @@ final class RepairTest {
 
         assertThat(plan.segments()).isEmpty();
         assertThat(plan.lost()).isNotEmpty();
-        assertThat(plan.problems()).anyMatch(p -> p.contains("tell different logs behind offset"));
+        assertThat(plan.problems()).anyMatch(p -> p.contains("contain different logs after offset"));
     }
 
     @Test
@@ -522,7 +522,7 @@ final class RepairTest {
         RepairPlan plan = plan(disk.disk());
 
         assertThat(plan.segments()).isEmpty();
-        assertThat(plan.problems()).anyMatch(p -> p.contains("does not begin where the segment"));
+        assertThat(plan.problems()).anyMatch(p -> p.contains("its start does not match the end of the previous segment"));
     }
 
     @ParameterizedTest
@@ -552,12 +552,12 @@ final class RepairTest {
         assertThat(plan.lost()).isEmpty();
         assertThat(linesOf(plan))
                 .anyMatch(
-                        line -> line.startsWith("  lost, as was accepted before the backup: part"))
+                        line -> line.startsWith("  data loss accepted before the backup: part"))
                 .contains("nothing else is lost")
                 .doesNotContain("nothing is lost");
         Heard heard = Heard.ofVerify(disk.disk());
         assertThat(heard.findings).isEmpty();
-        assertThat(heard.notes).anyMatch(note -> note.contains("lost, as was accepted"));
+        assertThat(heard.notes).anyMatch(note -> note.contains("accepted data loss"));
         long events = 0;
         try (EventStore store = EventStore.open(disk.disk(), OPTIONS)) {
             for (int id = 0; id < PARTITIONS; id++) {
@@ -596,7 +596,7 @@ final class RepairTest {
 
         assertThat(plan.segments()).isEmpty();
         assertThat(plan.lost()).isNotEmpty();
-        assertThat(plan.problems()).anyMatch(p -> p.contains("has another log"));
+        assertThat(plan.problems()).anyMatch(p -> p.contains("its log differs from the store's log"));
     }
 
     /** Copies the store, then appends three events, backs up and closes; returns the copy. */
@@ -632,7 +632,7 @@ final class RepairTest {
         }
         RepairPlan plan = repair(disk.disk());
 
-        assertThat(plan.problems()).anyMatch(p -> p.contains("is damaged too"));
+        assertThat(plan.problems()).anyMatch(p -> p.contains("it is also corrupt"));
         assertThat(plan.lost()).isEmpty();
         assertWhole(disk.disk());
     }
@@ -646,7 +646,7 @@ final class RepairTest {
         full.faults().setUsableBytes(100_000);
 
         assertThatThrownBy(() -> RepairRun.carryOut(StoreFiles.open(full), plan, NOON, _ -> {}))
-                .hasMessageContaining("not enough room");
+                .hasMessageContaining("not enough disk space");
         assertThat(disk.disk().list("")).noneMatch(name -> name.startsWith("repair"));
     }
 

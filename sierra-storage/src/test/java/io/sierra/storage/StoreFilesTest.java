@@ -239,7 +239,7 @@ final class StoreFilesTest {
     void directoryWithoutStore_isRefused(@TempDir Path directory) throws IOException {
         assertThatThrownBy(() -> StoreFiles.open(directory))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining(directory + " is no data directory", "meta.json");
+                .hasMessageContaining(directory + " is not a data directory", "meta.json");
         EventStore.open(directory, StoreOptions.defaults().withPartitioning(2, 1)).close();
         Files.delete(directory.resolve("meta.json"));
         assertThatThrownBy(() -> StoreFiles.open(directory))
@@ -248,7 +248,7 @@ final class StoreFilesTest {
         Path missing = directory.resolve("missing");
         assertThatThrownBy(() -> StoreFiles.open(missing))
                 .isInstanceOf(IOException.class)
-                .hasMessage(missing + ": there is no such directory");
+                .hasMessage(missing + ": no such directory");
         assertThat(missing).doesNotExist();
     }
 

@@ -277,7 +277,7 @@ final class VerifyTest {
         assertThat(heard.notes)
                 .singleElement()
                 .asString()
-                .contains("0000000008 is not written yet");
+                .contains("0000000008 has not been written yet");
     }
 
     /** A server that is stopped while it merges leaves this. */
@@ -292,7 +292,7 @@ final class VerifyTest {
         assertThat(heard.notes)
                 .hasSize(2)
                 .allMatch(note -> note.contains("0000000000-0000000003/"))
-                .allMatch(note -> note.contains("is not written yet"));
+                .allMatch(note -> note.contains("has not been written yet"));
         disk.start();
         assertThat(disk.payloads(0)).isNotEmpty();
         disk.awaitMerges();
@@ -549,7 +549,7 @@ final class VerifyTest {
                 NewEvents.utf8("{\"format_version\": 1, \"partitions\": {\"2\": \"it rotted\"}}"));
 
         assertThat(theOnly(verify(), Kind.NOTE).problem())
-                .contains("partition 2 is out of service: it rotted");
+                .contains("partition 2 is offline: it rotted");
     }
 
     @Test
@@ -559,7 +559,7 @@ final class VerifyTest {
         appendFrame(1, id, "stream-8", 0);
 
         assertThat(theOnly(verify(), Kind.DATA).problem())
-                .contains("event id 0000000000007000800000000000004d is there twice");
+                .contains("duplicate event ID 0000000000007000800000000000004d");
     }
 
     @Test

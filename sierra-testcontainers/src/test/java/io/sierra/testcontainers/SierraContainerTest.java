@@ -69,7 +69,7 @@ class SierraContainerTest {
         try (SierraContainer container = withMemory(448)) {
             container.start();
 
-            assertThat(container.getLogs()).contains("(SIERRA_HEAP) has " + (112 << 20) + " bytes");
+            assertThat(container.getLogs()).contains("(SIERRA_HEAP) of " + (112 << 20) + " bytes");
             assertThat(append(container, "UserRegistered", "{}")).isZero();
         }
     }
@@ -83,8 +83,7 @@ class SierraContainerTest {
 
         assertThat(new String(run.getInputStream().readAllBytes(), UTF_8))
                 .endsWith(
-                        "sierradb: a server needs 448 MB of memory or more, and may use 64 MB"
-                                + " here\n");
+                        "sierradb: the server needs at least 448 MB of memory, but only 64 MB are available\n");
         assertThat(run.waitFor()).isEqualTo(78);
     }
 

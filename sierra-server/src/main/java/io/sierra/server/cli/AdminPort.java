@@ -53,8 +53,7 @@ final class AdminPort {
                         e);
             }
             LOG.warn(
-                    "/metrics and /health are not served: {} cannot be had ({});"
-                            + " network.admin_address chooses another, or \"off\"",
+                    "/metrics and /health are unavailable: cannot listen on {} ({}); set network.admin_address to another address, or to \"off\"",
                     address,
                     e.getMessage());
             return null;

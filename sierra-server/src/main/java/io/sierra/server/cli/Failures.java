@@ -18,10 +18,10 @@ final class Failures {
     /** Reason why a directory cannot be used; the system's exceptions often name only the path. */
     static String reasonOf(IOException failure) {
         return switch (failure) {
-            case AccessDeniedException denied -> "no permission for " + denied.getFile();
+            case AccessDeniedException denied -> "permission denied: " + denied.getFile();
             case FileAlreadyExistsException file -> file.getFile() + " is not a directory";
             case NoSuchFileException missing when missing.getReason() == null ->
-                    missing.getFile() + " is not there and cannot be created";
+                    missing.getFile() + " does not exist and cannot be created";
             default -> failure.getMessage() == null ? failure.toString() : failure.getMessage();
         };
     }
@@ -33,11 +33,9 @@ final class Failures {
                     case SettingsException settings -> String.valueOf(settings.getMessage());
                     case CommandFailedException failed -> String.valueOf(failed.getMessage());
                     case AccessDeniedException denied ->
-                            "no permission for "
-                                    + denied.getFile()
-                                    + ": who runs the server has it";
+                            "permission denied: " + denied.getFile() + "; run the command as the user that runs the server";
                     case NoSuchFileException missing ->
-                            missing.getFile() + ": there is no such file";
+                            missing.getFile() + ": no such file";
                     case FileSystemException system -> String.valueOf(system.getMessage());
                     case UnreachableException away -> String.valueOf(away.getMessage());
                     case WrongSettingException setting -> String.valueOf(setting.getMessage());

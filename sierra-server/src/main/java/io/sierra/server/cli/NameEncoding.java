@@ -48,7 +48,7 @@ record NameEncoding(String name) {
     }
 
     private String problemOf(String what) {
-        return "%s cannot be read, because names are %s in this locale: set LC_ALL=C.UTF-8"
+        return "cannot decode %s, because this locale uses the encoding %s: set LC_ALL=C.UTF-8"
                 .formatted(what, name);
     }
 }

@@ -114,7 +114,7 @@ final class NodeLauncher implements ServerLauncher {
         HeapLimit heap = HeapLimit.ofThisProcess();
         if (frontEnd.memoryBytes() < wanted.memoryBytes()) {
             LOG.info(
-                    "limits.memory_bytes is {} instead of {}: the heap (SIERRA_HEAP) has {} bytes",
+                    "reduced limits.memory_bytes to {} from {} to fit the heap (SIERRA_HEAP) of {} bytes",
                     frontEnd.memoryBytes(),
                     wanted.memoryBytes(),
                     heap.bytes());
@@ -123,12 +123,12 @@ final class NodeLauncher implements ServerLauncher {
         if (connections < wanted.maxConnections()) {
             boolean isForHeap = connections == heap.connections(wanted.maxConnections());
             LOG.warn(
-                    "only {} connections instead of limits.max_connections = {}: {}",
+                    "accepting only {} connections instead of limits.max_connections = {}: {}",
                     connections,
                     wanted.maxConnections(),
                     isForHeap
-                            ? "the heap is too small for more (SIERRA_HEAP)"
-                            : "this process may not have more open files (ulimit -n)");
+                            ? "the heap is too small (increase SIERRA_HEAP)"
+                            : "the open file limit is too low (raise ulimit -n)");
         }
     }
 
@@ -171,8 +171,7 @@ final class NodeLauncher implements ServerLauncher {
                                     || segment.sizeBytes() == layout.segmentSizeBytes());
             if (fits) {
                 LOG.info(
-                        "the cluster has partition.count = {} and segment.size_bytes = {}, and this"
-                                + " empty node takes them",
+                        "this empty node adopts the cluster's settings partition.count = {} and segment.size_bytes = {}",
                         layout.partitionCount(),
                         layout.segmentSizeBytes());
             }
@@ -204,7 +203,7 @@ final class NodeLauncher implements ServerLauncher {
                             options.withCluster(clusterOptions(settings, cluster)), cluster);
         } catch (IOException e) {
             throw new CommandFailedException(
-                    "cannot open the data in " + settings.directory() + ": " + Failures.reasonOf(e),
+                    "cannot open the data directory " + settings.directory() + ": " + Failures.reasonOf(e),
                     e);
         }
     }
@@ -217,7 +216,7 @@ final class NodeLauncher implements ServerLauncher {
         if (cluster.keys() == null && second <= HostAndPort.MAX_PORT) {
             requireFree(
                     new HostAndPort(address.host(), second),
-                    second - address.port() + " above network.cluster_address");
+                    "the port of network.cluster_address plus " + (second - address.port()));
         }
         return LocalNode.open(options);
     }
@@ -275,8 +274,7 @@ final class NodeLauncher implements ServerLauncher {
         Path keys = cluster.keys();
         if (keys != null && !Files.isReadable(keys)) {
             throw new CommandFailedException(
-                    ("cannot read the keys of the cluster in %1$s: make them once with `sierradb"
-                                    + " cluster keys %1$s` and copy the file to all nodes")
+                    "cannot read the cluster keys in %1$s: create the file once with `sierradb cluster keys %1$s` and copy it to all nodes"
                             .formatted(keys));
         }
         Settings.Tls tls = settings.tls();
@@ -386,7 +384,7 @@ final class NodeLauncher implements ServerLauncher {
         InetSocketAddress resolved = new InetSocketAddress(address.host(), address.port());
         if (resolved.isUnresolved()) {
             throw new CommandFailedException(
-                    "cannot listen on " + address + ": there is no host " + address.host(),
+                    "cannot listen on " + address + ": unknown host " + address.host(),
                     new UnknownHostException(address.host()));
         }
         return resolved;

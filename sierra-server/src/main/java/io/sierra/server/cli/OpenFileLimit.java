@@ -73,7 +73,7 @@ record OpenFileLimit(long files) {
     }
 
     private String tooFew(long needed) {
-        return "this process may have %d open files, and needs %d or more: raise the limit (ulimit -n)"
+        return "the open file limit is %d, but the server needs at least %d: raise the limit (ulimit -n)"
                 .formatted(files, needed);
     }
 }

@@ -34,7 +34,7 @@ final class ServerCommand {
         launcher.prepare();
         stopSignal.install();
         while (!runUntilStopped(arguments)) {
-            LOG.info("starting again");
+            LOG.info("restarting the server");
         }
         LOG.info("stopped");
     }
@@ -74,8 +74,7 @@ final class ServerCommand {
                             sync.intervalMillis());
             case OS ->
                     LOG.warn(
-                            "SYNC POLICY IS os: A CRASH OF THE MACHINE LOSES ACKNOWLEDGED EVENTS,"
-                                    + " AS MANY AS IT LIKES; sync.policy = \"always\" is safe");
+                            "SYNC POLICY IS os: A CRASH OF THE MACHINE CAN LOSE ANY NUMBER OF ACKNOWLEDGED EVENTS; sync.policy = \"always\" is safe");
         }
     }
 

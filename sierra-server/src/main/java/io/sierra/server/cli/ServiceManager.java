@@ -36,7 +36,7 @@ final class ServiceManager {
         try {
             new ProcessBuilder("systemd-notify", "--ready").inheritIO().start();
         } catch (IOException e) {
-            LOG.warn("systemd is not told that the server is ready: {}", e.getMessage());
+            LOG.warn("cannot notify systemd that the server is ready: {}", e.getMessage());
         }
     }
 

@@ -57,7 +57,7 @@ final class TrainingRun implements ServerLauncher {
         try {
             talkTo(running.address());
         } catch (IOException e) {
-            System.out.println("the server does not answer: " + e);
+            System.out.println("the server does not respond: " + e);
         }
         stopSignal.receive("the end of a training run");
         return running;

@@ -31,7 +31,7 @@ final class WrongUsage {
         if (instead == null) {
             UnmatchedArgumentException.printSuggestions(wrong, err);
         } else {
-            err.println("there is " + instead);
+            err.println("use " + instead + " instead");
         }
         err.println("see " + command.getCommandSpec().qualifiedName() + " --help");
         err.flush();

@@ -76,6 +76,20 @@ public record NextRestart(Answer answer, String reason) {
             List<ClusterStatus> now,
             Set<Integer> unwritable,
             Function<ClusterStatus.Member, Contact> contacts) {
+        return of(before, now, unwritable, contacts, Map.of());
+    }
+
+    /**
+     * The same, if some nodes responded but rejected the request.
+     *
+     * @param rejections the error that each of these nodes returned
+     */
+    public static NextRestart of(
+            List<ClusterStatus> before,
+            List<ClusterStatus> now,
+            Set<Integer> unwritable,
+            Function<ClusterStatus.Member, Contact> contacts,
+            Map<Integer, String> rejections) {
         ClusterStatus asked = now.getFirst();
         NextRestart never = withoutAsking(asked);
         if (never != null) {
@@ -93,6 +107,10 @@ public record NextRestart(Answer answer, String reason) {
                 if (!obstacle.isEmpty()) {
                     return new NextRestart(Answer.WAIT, obstacle);
                 }
+            } else if (up.contains(node) && rejections.containsKey(node)) {
+                return new NextRestart(
+                        Answer.WAIT,
+                        "node %d rejected the request: %s".formatted(node, rejections.get(node)));
             } else if (up.contains(node)) {
                 Contact contact = contacts.apply(asked.nodes().get(node));
                 return contact.obstacle().isEmpty()

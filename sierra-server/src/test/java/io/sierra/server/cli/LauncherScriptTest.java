@@ -226,8 +226,7 @@ final class LauncherScriptTest {
                         new Run(
                                 1,
                                 "",
-                                "sierradb: the Java in this archive is for Linux with glibc on vax;"
-                                        + " here, take the archive without Java\n"));
+                                "sierradb: the bundled Java requires Linux with glibc on vax; on this system, use the archive without Java\n"));
     }
 
     /** The first start makes the archive in the background. */
@@ -256,8 +255,7 @@ final class LauncherScriptTest {
         assertThat(run.err)
                 .startsWith(
                         """
-                        sierradb: building, which takes a minute or more; libraries that are missing \
-                        are downloaded
+                        sierradb: building, which takes a minute or more; missing libraries are downloaded
                           [5/5] SierraDB server 1.0
                         maven -Dquick -pl sierra-server -am package
                         """);

@@ -67,8 +67,7 @@ final class MemoryScriptTest {
 
         assertThat(heapFor("", Map.of()))
                 .isEqualTo(
-                        "sierradb: a server needs 448 MB of memory or more, and may use 447 MB"
-                                + " here\n");
+                        "sierradb: the server needs at least 448 MB of memory, but only 447 MB are available\n");
         assertThat(heapFor("", Map.of("SIERRA_HEAP", "64m"))).isEqualTo("-Xmx64m");
         assertThat(heapFor("", Map.of("SIERRA_JAVA_OPTS", "-Da=b -Xmx64m"))).isEmpty();
         assertThat(heapFor("", Map.of("SIERRA_JAVA_OPTS", "-Xms256m"))).isEmpty();

@@ -14,12 +14,11 @@ final class NameEncodingTest {
     void problem_nameThatCannotBeRead_saysWhichAndWhatToDo() {
         assertThat(problem(ASCII, Map.of(), "/", "export", "--stream", GARBLED))
                 .isEqualTo(
-                        "argument 3 cannot be read, because names are ANSI_X3.4-1968 in this"
-                                + " locale: set LC_ALL=C.UTF-8");
+                        "cannot decode argument 3, because this locale uses the encoding ANSI_X3.4-1968: set LC_ALL=C.UTF-8");
         assertThat(problem(ASCII, Map.of("SIERRA_DIR", GARBLED), "/"))
-                .startsWith("variable SIERRA_DIR cannot be read");
+                .startsWith("cannot decode variable SIERRA_DIR");
         assertThat(problem(ASCII, Map.of(), "/" + GARBLED))
-                .startsWith("the working directory cannot be read");
+                .startsWith("cannot decode the working directory");
     }
 
     @Test

@@ -165,7 +165,7 @@ final class NodeLauncherTest {
         try (var _ = Launches.launch(settings(Map.of()))) {
             assertThatExceptionOfType(CommandFailedException.class)
                     .isThrownBy(() -> Launches.launch(settings(Map.of())))
-                    .withMessageStartingWith("cannot open the data in " + directory);
+                    .withMessageStartingWith("cannot open the data directory " + directory);
         }
     }
 
@@ -174,10 +174,10 @@ final class NodeLauncherTest {
         Path file = Files.writeString(directory.resolve("file"), "x");
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> launchIn(file))
-                .withMessage("cannot open the data in %s: %s is not a directory", file, file);
+                .withMessage("cannot open the data directory %s: %s is not a directory", file, file);
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> launchIn(file.resolve("x")))
-                .withMessageStartingWith("cannot open the data in " + file + "/x: ")
+                .withMessageStartingWith("cannot open the data directory " + file + "/x: ")
                 .withMessageEndingWith("is not a directory");
     }
 
@@ -187,14 +187,14 @@ final class NodeLauncherTest {
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> launchIn(Path.of("/proc/x")))
                 .withMessage(
-                        "cannot open the data in /proc/x: /proc/x is not there and cannot be"
+                        "cannot open the data directory /proc/x: /proc/x does not exist and cannot be"
                                 + " created");
     }
 
     @Test
     void reasonOf_noPermission_saysSo() {
         assertThat(Failures.reasonOf(new AccessDeniedException("/srv/data")))
-                .isEqualTo("no permission for /srv/data");
+                .isEqualTo("permission denied: /srv/data");
     }
 
     private void launchIn(Path path) throws Exception {
@@ -302,8 +302,8 @@ final class NodeLauncherTest {
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> clusterOptions(settings))
                 .withMessage(
-                        "cannot read the keys of the cluster in %1$s: make them once with `sierradb"
-                                + " cluster keys %1$s` and copy the file to all nodes",
+                        "cannot read the cluster keys in %1$s: create the file once with `sierradb"
+                                + " cluster keys %1$s` and copy it to all nodes",
                         keys);
     }
 
@@ -331,7 +331,7 @@ final class NodeLauncherTest {
 
     /** The second port is above that of the setting. */
     @ParameterizedTest
-    @CsvSource({"0, network.cluster_address", "97, 97 above network.cluster_address"})
+    @CsvSource({"0, network.cluster_address", "97, the port of network.cluster_address plus 97"})
     void launch_clusterPortInUse_saysSoAndMakesNoStore(int above, String setting) throws Exception {
         try (ServerSocket other = listenAbove(above)) {
             int port = other.getLocalPort();

@@ -167,7 +167,7 @@ class HashTagTest extends ServedTest<RealServer> {
         CommandRun run =
                 CommandRun.of(home, "import", file.toString(), "--address", address, "--skip-bad");
         assertThat(run.out()).contains("4 new, 0 already there, 1 failed");
-        assertThat(run.err()).contains("line 5: partition_key is another one than in lines before");
+        assertThat(run.err()).contains("line 5: partition_key differs from earlier lines");
         assertThat(Reply.parse(client.call("EPSCAN", KEY, "-", "+")).events())
                 .extracting(event -> event.get("partition_key").string())
                 .containsExactly(KEY, KEY, KEY);

@@ -71,7 +71,7 @@ class ProcessTest {
     void start_directoryInUse_saysSoInOneLine() throws Exception {
         try (ServerProcess _ = ServerProcess.start(directory)) {
             assertFails(
-                    "cannot open the data in " + directory,
+                    "cannot open the data directory " + directory,
                     "--dir",
                     directory.toString(),
                     "--client-address",

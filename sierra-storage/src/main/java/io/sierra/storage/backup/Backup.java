@@ -190,7 +190,7 @@ public final class Backup {
         long usable = target.device().usableBytes();
         if (needed + RESERVED_BYTES > usable) {
             throw new IOException(
-                    "%s has not enough room: the backup needs %,d bytes and %,d are left"
+                    "not enough disk space in %s: the backup needs %,d bytes, but only %,d are free"
                             .formatted(
                                     target.device().describe(""), needed + RESERVED_BYTES, usable));
         }
@@ -267,7 +267,7 @@ public final class Backup {
             store.damageNotes(bucketId)
                     .forEach((partitionId, damage) ->
                             listener.damaged(
-                                    "partition %d is out of service: %s"
+                                    "partition %d is offline: %s"
                                             .formatted(partitionId, damage)));
         }
     }

@@ -132,17 +132,17 @@ public record BackupManifest(
             requireKnownVersion(fields, file); // other versions have other fields: no damage
             BackupManifest manifest = JSON.treeToValue(fields, BackupManifest.class);
             if (manifest == null) {
-                throw new IOException(file + " is damaged: it holds nothing");
+                throw new IOException(file + " is corrupt: the file is empty");
             }
             String computed = manifest.withChecksum("").computedChecksum();
             if (!computed.equals(manifest.checksum)) {
                 throw new IOException(
-                        "%s is damaged: its checksum should be %s but is %s"
+                        "%s is corrupt: its checksum should be %s but is %s"
                                 .formatted(file, manifest.checksum, computed));
             }
             return manifest;
         } catch (JsonProcessingException e) {
-            throw new IOException(file + " is damaged: " + e.getOriginalMessage(), e);
+            throw new IOException(file + " is corrupt: " + e.getOriginalMessage(), e);
         }
     }
 
@@ -150,7 +150,7 @@ public record BackupManifest(
         int version = fields.path(FORMAT_VERSION_FIELD).asInt(FORMAT_VERSION);
         if (version < FORMAT_VERSION || version > FORMAT_VERSION_WITH_PACKED) {
             throw new IOException(
-                    "%s has format version %d and this program reads %d to %d: use the program that wrote it"
+                    "%s has format version %d, but this release reads only versions %d to %d: use the release that wrote the backup"
                             .formatted(file, version, FORMAT_VERSION, FORMAT_VERSION_WITH_PACKED));
         }
         List<String> features = new ArrayList<>();

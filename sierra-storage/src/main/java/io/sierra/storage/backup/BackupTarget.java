@@ -86,7 +86,7 @@ public final class BackupTarget implements AutoCloseable {
      */
     public static BackupTarget open(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
-            throw new IOException(directory + ": there is no such directory");
+            throw new IOException(directory + ": no such directory");
         }
         return open(FileDevice.open(directory));
     }
@@ -96,7 +96,7 @@ public final class BackupTarget implements AutoCloseable {
         try {
             if (!device.exists(STORE_ID)) {
                 throw new IOException(
-                        "%s holds no backups: there is no file %s in it"
+                        "%s is not a backup target: the file %s is missing"
                                 .formatted(device.describe(""), STORE_ID));
             }
             return new BackupTarget(device);
@@ -135,12 +135,12 @@ public final class BackupTarget implements AutoCloseable {
         if (device.exists(STORE_ID)) return;
         if (device.exists("meta.json") || device.exists("buckets")) {
             throw new IOException(
-                    device.describe("") + " is a data directory: name one for backups alone");
+                    device.describe("") + " is a data directory: use a separate directory for backups");
         }
         for (String name : device.list("")) {
             if (!NAMES_WITHOUT_STORE_ID.contains(name)) {
                 throw new IOException(
-                        "%s holds other files, %s for example: name a directory for backups alone"
+                        "%s contains other files, such as %s: use a separate directory for backups"
                                 .formatted(device.describe(""), name));
             }
         }
@@ -151,7 +151,7 @@ public final class BackupTarget implements AutoCloseable {
             String found = text(STORE_ID).strip();
             if (!found.equals(storeId.toString())) {
                 throw new IOException(
-                        "%s holds backups of store %s, not of %s: name another directory"
+                        "%s contains backups of store %s, not of store %s: use a separate target for each store"
                                 .formatted(device.describe(""), found, storeId));
             }
             return;
@@ -193,12 +193,12 @@ public final class BackupTarget implements AutoCloseable {
                         .filter(name -> name.endsWith(MANIFEST_SUFFIX))
                         .toList();
         if (names.isEmpty()) {
-            throw new IOException(device.describe("") + " holds no backup yet");
+            throw new IOException(device.describe("") + " contains no backups yet");
         }
         String name = id.map(given -> given + MANIFEST_SUFFIX).orElse(names.getLast());
         if (!names.contains(name)) {
             throw new IOException(
-                    "%s holds no backup %s".formatted(device.describe(""), id.orElse("")));
+                    "%s does not contain backup %s".formatted(device.describe(""), id.orElse("")));
         }
         return read(MANIFESTS + "/" + name);
     }
@@ -246,7 +246,7 @@ public final class BackupTarget implements AutoCloseable {
     public List<String> prune(OptionalInt keep) throws IOException {
         Contents contents = contents();
         if (!contents.problems().isEmpty()) {
-            throw new IOException("nothing is removed: " + contents.problems().getFirst());
+            throw new IOException("no backups were removed: " + contents.problems().getFirst());
         }
         List<BackupManifest> manifests = contents.readable();
         int removed = keep.isEmpty() ? 0 : firstToKeep(manifests, keep.getAsInt());

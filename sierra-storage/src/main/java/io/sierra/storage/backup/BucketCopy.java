@@ -140,7 +140,7 @@ final class BucketCopy implements AutoCloseable {
                 DamagedRange damage = frames.damage();
                 if (damage != null) {
                     throw new IOException(
-                            damage.problem() + ": this target is damaged: name another one");
+                            damage.problem() + ": the backup target is corrupt: use a new target");
                 }
                 FrameReader frame = frames.frame();
                 if (isLast && frame.kind() == FrameKind.CHECKPOINT) {
@@ -472,7 +472,7 @@ final class BucketCopy implements AutoCloseable {
                 SegmentCopier.verify(
                         target.device(), path, segment, target.device().describe(path), fileOffset);
         if (!problems.isEmpty()) {
-            throw new IOException("the target does not keep what is written: " + problems);
+            throw new IOException("the data read back from the backup target differs from the data written: " + problems);
         }
         LogEnd end = LogEnd.of(fileOffset, positions.values());
         String name =

@@ -305,7 +305,7 @@ public final class EventBackup {
         long known = bucket.endOf(partitionId);
         if (known > end) {
             throw wentAnotherWay(
-                    "partition %d has %d events and the last backup %d"
+                    "partition %d has %d events, but the last backup has %d"
                             .formatted(partitionId, end, known));
         }
         if (end == 0) {
@@ -323,7 +323,7 @@ public final class EventBackup {
                     } else if (!new BucketCopy.LastEvent(event.sequence(), event.id())
                             .equals(last)) {
                         throw wentAnotherWay(
-                                "event %d of partition %d is another one"
+                                "event %d of partition %d differs from the last backup"
                                         .formatted(event.sequence(), partitionId));
                     }
                 });
@@ -365,7 +365,7 @@ public final class EventBackup {
 
     private IOException wentAnotherWay(String difference) {
         return new IOException(
-                "%s has backups of a store that went another way: %s: name another target"
+                "the store has diverged from the backups in %s, for example after a restore: %s: use a new target"
                         .formatted(target.device().describe(""), difference));
     }
 

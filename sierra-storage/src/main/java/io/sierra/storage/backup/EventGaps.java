@@ -111,8 +111,7 @@ final class EventGaps implements EventBackup.Receiver {
 
     private IOException missing(long sequence) {
         return new IOException(
-                "partition %d has no event %d: a store in which a loss was accepted can only"
-                                .formatted(partitionId, sequence)
-                        + " be backed up where its files are, with --dir");
+                "partition %d lacks event %d: a store with an accepted data loss can only"
+                                .formatted(partitionId, sequence) + " be backed up from its files, with --dir");
     }
 }

@@ -206,7 +206,7 @@ final class LaterErasures {
         Found found = new Found();
         if (source.lengthOf(copy.file()) < 0) {
             listener.damaged(
-                    source.describe(copy) + " is missing: its orders to erase are not known");
+                    source.describe(copy) + " is missing: its tombstones cannot be applied");
             return found;
         }
         try (FrameWalk frames = source.walk(copy, idOf(copy))) {
@@ -308,7 +308,7 @@ final class LaterErasures {
             if (copy.damages().isEmpty()) {
                 throw e;
             }
-            listener.skipped("erasing from a corrupt file: " + e.getMessage());
+            listener.skipped("cannot erase events from a corrupt file: " + e.getMessage());
             return false;
         }
     }

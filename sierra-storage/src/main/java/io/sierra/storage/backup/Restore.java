@@ -73,9 +73,7 @@ public final class Restore {
                 for (Path entry : entries) {
                     if (!NO_DATA.contains(String.valueOf(entry.getFileName()))) {
                         throw new IOException(
-                                directory
-                                        + " is not empty: name a directory that is, or none, or"
-                                        + " delete what a restore that did not end left there");
+                                directory + " is not empty: specify an empty or new directory, or delete the files that an interrupted restore left there");
                     }
                 }
             }
@@ -194,7 +192,7 @@ public final class Restore {
     private void requireNone(List<String> problems) throws IOException {
         if (!problems.isEmpty()) {
             throw new IOException(
-                    "backup %s is not whole; take another one:\n  %s"
+                    "backup %s is incomplete; restore another backup:\n  %s"
                             .formatted(manifest.id(), String.join("\n  ", problems)));
         }
     }
@@ -211,7 +209,7 @@ public final class Restore {
         long usable = device.usableBytes();
         if (needed > usable) {
             throw new IOException(
-                    "%s has not enough room: the store needs up to %,d bytes and %,d are left"
+                    "not enough disk space in %s: the restore needs up to %,d bytes, but only %,d are free"
                             .formatted(device.describe(""), needed, usable));
         }
     }

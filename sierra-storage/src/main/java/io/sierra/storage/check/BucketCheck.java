@@ -147,7 +147,7 @@ final class BucketCheck implements LogWalk.Listener {
                     if (walk.isWhole(partitionId) && !withLosses.contains(partitionId)) {
                         logs.onProblem(
                                 location,
-                                "events of partition %d are gone, but no order has let them expire"
+                                "events of partition %d were removed by compaction, but no tombstone covers them"
                                         .formatted(partitionId));
                     }
                 });
@@ -156,7 +156,7 @@ final class BucketCheck implements LogWalk.Listener {
     /** A note is a finding of its own if the damage that it tells of has not been met. */
     private void tellNote(int partitionId, String damage) {
         String file = files.describe(SegmentId.bucketDirectory(bucketId) + "/damage.json");
-        String text = "%s: partition %d is out of service: %s".formatted(file, partitionId, damage);
+        String text = "%s: partition %d is offline: %s".formatted(file, partitionId, damage);
         if (outOfService.contains(partitionId)
                 || (files.partitionIds(bucketId).contains(partitionId)
                         && !walk.isWhole(partitionId))) {
@@ -183,7 +183,7 @@ final class BucketCheck implements LogWalk.Listener {
             case NOT_BEGUN -> {
                 if (!running) {
                     listener.noted(
-                            file + " was not begun: a crash left it, the next start removes it");
+                            file + " is an unused segment left by a crash; the server removes it at the next startup");
                 }
             }
         }
@@ -208,9 +208,7 @@ final class BucketCheck implements LogWalk.Listener {
     private String stateOf(SegmentFile missing) {
         String state = missing.lengthBytes() > 0 ? " has lost its beginning" : " is missing";
         return missing.id().segmentNumber() == lastSegment
-                ? state
-                        + ": the index of the segment before proves that it had begun, and nobody"
-                        + " knows what it held"
+                ? state + ": the index of the previous segment shows that this segment existed, but its contents are unknown"
                 : state;
     }
 
@@ -231,7 +229,7 @@ final class BucketCheck implements LogWalk.Listener {
             dataEnd = all.fileOffset();
             if (all.hasTornTail() && !running) {
                 listener.noted(
-                        "%s at offset %d: an unfinished write that was never synced; the next start cuts it"
+                        "%s at offset %d: incomplete write that was never synced; the server truncates it at the next startup"
                                 .formatted(all.frame().file(), dataEnd));
             }
         }
@@ -307,7 +305,7 @@ final class BucketCheck implements LogWalk.Listener {
             withLosses.add(frame.partitionId());
             Loss loss = new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
             listener.noted(
-                    "%s at offset %d: lost, as was accepted: %s"
+                    "%s at offset %d: accepted data loss: %s"
                             .formatted(frame.file(), frame.fileOffset(), loss));
         }
         frames++;
@@ -323,7 +321,7 @@ final class BucketCheck implements LogWalk.Listener {
                 && walk.isWhole(id)) {
             logs.onProblem(
                     checkpoint,
-                    "partition %d is out of service: it has lost entries in an older segment"
+                    "partition %d is offline: it has lost log entries in an older segment"
                             .formatted(id));
         }
     }
@@ -334,7 +332,7 @@ final class BucketCheck implements LogWalk.Listener {
                         && partitionId < files.meta().partitionCount()
                         && partitionId % files.meta().bucketCount() == bucketId;
         if (!isOfBucket) {
-            logs.onProblem(frame, "partition %d is not in this bucket".formatted(partitionId));
+            logs.onProblem(frame, "partition %d does not belong to this bucket".formatted(partitionId));
         }
         return isOfBucket;
     }

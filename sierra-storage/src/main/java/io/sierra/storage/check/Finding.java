@@ -37,7 +37,7 @@ public record Finding(
         public String toString() {
             long count = endSequence - firstSequence;
             return count == 0
-                    ? "partition %d, no event".formatted(partitionId)
+                    ? "partition %d, no events".formatted(partitionId)
                     : "partition %d, %s (%d event%s)"
                             .formatted(
                                     partitionId,

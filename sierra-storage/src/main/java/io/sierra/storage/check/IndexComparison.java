@@ -214,7 +214,7 @@ final class IndexComparison implements AutoCloseable {
         }
         String what =
                 actual < expected
-                        ? "version %d comes again".formatted(actual)
+                        ? "version %d is duplicated".formatted(actual)
                         : actual == expected + 1
                                 ? "version %d is missing".formatted(expected)
                                 : "versions %d to %d are missing".formatted(expected, actual - 1);
@@ -259,10 +259,10 @@ final class IndexComparison implements AutoCloseable {
                 .distinct()
                 .forEach(directory ->
                         listener.noted(
-                                "the index in %s is not written yet%s"
+                                "the index in %s has not been written yet%s"
                                         .formatted(
                                                 files.describe(directory),
-                                                running ? "" : "; the next start does it")));
+                                                running ? "" : "; the server writes it at the next startup")));
     }
 
     /** Versions of each stream, over all segments. */
@@ -430,7 +430,7 @@ final class IndexComparison implements AutoCloseable {
                         Kind.DATA,
                         other.file(),
                         other.fileOffset(),
-                        "%s at offset %d: event id %016x%016x is there twice in partition %d: as sequence %d, and as %d in %s at offset %d"
+                        "%s at offset %d: duplicate event ID %016x%016x in partition %d: at sequence %d, and at sequence %d in %s at offset %d"
                                 .formatted(
                                         other.file(),
                                         other.fileOffset(),

@@ -145,7 +145,7 @@ final class RunComparison {
                 report(run, problem);
             } else if (!running) { // its files are made one after the other
                 listener.noted(
-                        "the merged index %s is not written yet; the next start does it"
+                        "the merged index %s has not been written yet; the server writes it at the next startup"
                                 .formatted(files.describe(problem.path())));
             }
         }

@@ -66,7 +66,7 @@ public final class StoreFiles implements AutoCloseable {
      */
     public static StoreFiles open(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
-            throw new IOException(directory + ": there is no such directory");
+            throw new IOException(directory + ": no such directory");
         }
         return open(FileDevice.open(directory));
     }
@@ -78,7 +78,7 @@ public final class StoreFiles implements AutoCloseable {
                 throw new IOException(
                         device.exists("buckets")
                                 ? MetaFile.missing(device)
-                                : "%s is no data directory: there is no %s in it"
+                                : "%s is not a data directory: %s is missing"
                                         .formatted(device.describe(""), MetaFile.PATH));
             }
             return new StoreFiles(device, MetaFile.read(device));

@@ -115,7 +115,7 @@ final class AcceptedPatches {
                 Patch.of(
                         header.encode(),
                         0,
-                        old == null ? new Copy("the log: header") : Nowhere.MARK));
+                        old == null ? new Copy("the log (rebuilt segment header)") : Nowhere.MARK));
     }
 
     private HoleFrames layOut(Hole.Segment segment, Hole hole) {

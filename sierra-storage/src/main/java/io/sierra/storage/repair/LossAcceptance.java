@@ -88,8 +88,7 @@ final class LossAcceptance implements LogWalk.Listener {
                     < 0) { // a replica's checkpoint did not name partitions without a confirmed
                 // entry
                 problems.accept(
-                        "cannot be accepted as a loss: no room for the checkpoint of "
-                                + view.describe(head.segment.file.id().dataFile()));
+                        "cannot accept the loss: not enough space in the segment for the checkpoint frame of " + view.describe(head.segment.file.id().dataFile()));
                 head.segment.holes.remove(head);
             }
         }
@@ -142,11 +141,11 @@ final class LossAcceptance implements LogWalk.Listener {
         Position next = gap.next();
         if (next.lastLogIndex() <= last.lastLogIndex()
                 || next.nextSequence() < last.nextSequence()) {
-            problems.accept("cannot be accepted as a loss: " + gap.misfit());
+            problems.accept("cannot accept the loss: " + gap.misfit());
         } else if (!place(
                 lostAfter(last, next.lastLogIndex(), next.nextSequence(), next.digest()),
                 holesOf(gap.causes()))) {
-            problems.accept("cannot be accepted as a loss, no damage explains it: " + gap.misfit());
+            problems.accept("cannot accept the loss, because no corrupt range explains the gap: " + gap.misfit());
         }
     }
 
@@ -182,7 +181,7 @@ final class LossAcceptance implements LogWalk.Listener {
                         place(
                                 lostAfter(last, entry.lastLogIndex(), end, last.digest()),
                                 List.copyOf(since));
-                assert hasPlace : hole.range + " has no room for its frame";
+                assert hasPlace : hole.range + " is too small for its frame";
                 last =
                         new Position(
                                 id,

@@ -173,7 +173,7 @@ public final class MetaPatcher {
                             .dataFile();
             if (lengthOf(path) < copy.lengthBytes()) {
                 throw new IOException(
-                        "%s is missing, and %s has less than backup %s, as a restore that did not end leaves it: restore again into another directory"
+                        "%s is missing, and %s is shorter than in backup %s, which indicates an interrupted restore: restore again into another directory"
                                 .formatted(
                                         device.describe(MetaFile.PATH),
                                         device.describe(path),

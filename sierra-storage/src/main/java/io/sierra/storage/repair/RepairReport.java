@@ -111,27 +111,27 @@ public final class RepairReport {
             bytes.givenUpBefore()
                     .forEach(loss ->
                             lines.add(
-                                    "  lost, as was accepted before the backup: %s"
+                                    "  data loss accepted before the backup: %s"
                                             .formatted(loss)));
         }
         if (!backInService.isEmpty()) {
-            lines.add("back in service: partitions " + backInService);
+            lines.add("back online: partitions " + backInService);
         }
-        indexes.forEach(index -> lines.add("index made again: " + index));
-        givenUp.forEach(bytes -> lines.add("given up: " + bytes));
+        indexes.forEach(index -> lines.add("index rebuilt: " + index));
+        givenUp.forEach(bytes -> lines.add("discarded: " + bytes));
         for (AcceptedLoss loss : plan.accepted()) {
             lines.add("accepted as lost: " + loss);
             loss.versions().forEach(version -> lines.add("  lost: " + version));
             loss.forgottenVersions()
                     .forEach(version ->
                             lines.add(
-                                    "  lost: %s, which may be given again: no room to keep that"
+                                    "  lost: %s, which new events may reuse: there is no space to record the lost versions"
                                             .formatted(version)));
         }
         NavigableSet<Integer> unknown = partitionsWithUnknownVersions();
         if (!unknown.isEmpty()) {
             lines.add(
-                    "which versions of streams are lost is not known of partitions %s: those at the end of a stream may be given again"
+                    "the lost stream versions in partitions %s are unknown: new events may reuse versions that were lost at the end of a stream"
                             .formatted(unknown));
         }
         for (Finding finding : plan.lost()) {
@@ -146,10 +146,7 @@ public final class RepairReport {
             lines.add(isAnythingGivenUp ? "nothing else is lost" : "nothing is lost");
         } else {
             lines.add(
-                    "what is LOST is in no backup that was given: its partitions stay out of"
-                            + " service for reads and appends; their other events are printed"
-                            + " by 'sierradb dump'; --accept-loss gives up what is lost, and puts"
-                            + " the rest into service");
+                    "the data marked LOST is not in any of the given backups, so its partitions stay offline for reads and appends; 'sierradb dump' prints their remaining events; --accept-loss discards the lost data and brings the partitions back online");
         }
         return lines;
     }

@@ -185,7 +185,7 @@ public final class RepairRun {
         long usable = device.usableBytes();
         if (needed > usable) {
             throw new IOException(
-                    "%s has not enough room: the repair needs %,d bytes, half of them for the files that are replaced, and %,d are left"
+                    "not enough disk space in %s: the repair needs %,d bytes, half of them to save the replaced files, but only %,d are free"
                             .formatted(device.describe(""), needed, usable));
         }
     }
@@ -355,7 +355,7 @@ public final class RepairRun {
     private void noteUnfinished(int bucketId) throws IOException {
         DamageNotes notes = DamageNotes.read(device, bucketId, store.partitionIds(bucketId));
         for (int partitionId : partitions(plan.unfinished(), bucketId)) {
-            notes.add(partitionId, "its repair was not completed; give the same command again");
+            notes.add(partitionId, "the repair was interrupted; run the same repair command again");
         }
         notes.save();
     }

@@ -175,7 +175,7 @@ final class SegmentPatcher {
                         target.walk(copy, id),
                         copy.lengthBytes(),
                         end);
-        require(both.agrees(contents.erasedNanos != 0), copy, "has another log and is not used");
+        require(both.agrees(contents.erasedNanos != 0), copy, "is not used: its log differs from the store's log");
         List<Patch> restOfRuns = both.restOfRuns(target.walk(copy, id), nextCheckpoint(segment));
         if (restOfRuns == null) {
             return List.of();
@@ -207,18 +207,17 @@ final class SegmentPatcher {
                         ranges,
                         givenUp);
         boolean isComplete = copy.lengthBytes() == segment.dataEnd();
-        require(contents.isWhole(), copy, "is damaged too and not used");
+        require(contents.isWhole(), copy, "is not used: it is also corrupt");
         require(
                 !isComplete || contents.endsAt(nextCheckpoint(segment)),
                 copy,
-                "does not end as the next segment says");
+                "is not used: its end does not match the start of the next segment");
         require(
                 !contents.hasExpired
                         || contents.erasedNanos == erasedNanosOf(segment)
                         || isOfOwnPast(copy),
                 copy,
-                "lacks events that have expired by orders which this store may not have, and is not"
-                        + " used");
+                "is not used: it lacks expired events whose tombstones may be missing from this store");
         return contents;
     }
 
@@ -292,7 +291,7 @@ final class SegmentPatcher {
             if (!found.isEndKnown()) {
                 long end = found.patch().end();
                 problems.accept(
-                        "%s ends at offset %d: what came behind that, if anything, is in no backup that was given"
+                        "%s ends at offset %d: any later data is not in the given backups"
                                 .formatted(backups.orElseThrow().describe(found.copy()), end));
                 ByteBuffer mark =
                         ByteBuffer.allocate(FrameReader.HEADER_BYTES)
@@ -337,7 +336,7 @@ final class SegmentPatcher {
                                     /* isOlder= */ false)
                             .isSameLog) {
                 problems.accept(
-                        "%s and %s tell different logs behind offset %d, and nothing tells which one is this store's: none is used"
+                        "%s and %s contain different logs after offset %d; neither is used, because either could belong to this store"
                                 .formatted(
                                         target.describe(longer),
                                         target.describe(copy),
@@ -422,11 +421,11 @@ final class SegmentPatcher {
             require(
                     !mayBeRewritten(segment) || contents.erasedNanos == erasedNanosOf(segment),
                     copy,
-                    "has other gone frames, cannot replace all of them, and is not used");
+                    "is not used: it was compacted differently and cannot replace the whole segment");
             require(
                     !isLostNewest(segment) || contents.beginsAt(before),
                     copy,
-                    "does not begin where the segment before it ends");
+                    "is not used: its start does not match the end of the previous segment");
             SegmentHeader header = Objects.requireNonNull(contents.header);
             long usableEnd =
                     segment.hasFrames() ? usableEnd(copy, header, segment) : copy.lengthBytes();
@@ -436,7 +435,7 @@ final class SegmentPatcher {
                 long end = range.hasEnd() ? range.end() : copy.lengthBytes();
                 if (usableEnd < end && end <= copy.lengthBytes()) {
                     problems.accept(
-                            "%s is from before an accepted loss, and nothing proves that it has this store's events at offset %d"
+                            "%s predates an accepted data loss, and its events at offset %d cannot be verified to belong to this store"
                                     .formatted(target.describe(copy), range.start()));
                 } else if (range.start() < end && end <= usableEnd) {
                     part.events.sort(Comparator.comparingInt(Loss::partitionId));
@@ -477,13 +476,13 @@ final class SegmentPatcher {
                         isOlder);
         boolean agrees = agreement.isSameLog && (!agreement.endsEarly || hasUnknownEnd(segment));
         if (!isOlder || (agrees && !agreement.hasHole)) {
-            require(agrees, copy, "has another log and is not used");
+            require(agrees, copy, "is not used: its log differs from the store's log");
             return copy.lengthBytes();
         }
         require(
                 givenUpIn(segment.id().bucketId()).isComplete(),
                 copy,
-                "is from before an accepted loss whose record is damaged, and is not used");
+                "is not used: it predates an accepted data loss whose record is corrupt");
         // After a loss at the end of the log, other entries may have got the place of the lost
         // ones.
         return agrees && copy.lengthBytes() == segment.dataEnd()
@@ -542,7 +541,7 @@ final class SegmentPatcher {
             file.read(bytes, offset);
         }
         if (bytes.hasRemaining()) {
-            throw new IOException(copy.file() + " has become shorter");
+            throw new IOException(copy.file() + " was truncated during the repair");
         }
     }
 }

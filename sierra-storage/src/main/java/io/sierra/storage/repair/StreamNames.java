@@ -54,6 +54,6 @@ final class StreamNames {
     /** The stream's name in quotes, or else its key. */
     String nameOf(StreamKey key) {
         return names.getOrDefault(
-                key, "of unknown name, key %016x%016x,".formatted(key.high(), key.low()));
+                key, "with unknown name, key %016x%016x,".formatted(key.high(), key.low()));
     }
 }

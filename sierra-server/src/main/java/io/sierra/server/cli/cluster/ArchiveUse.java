@@ -33,7 +33,7 @@ record ArchiveUse(
 
     /** A line for people. */
     String describe() {
-        return "%.1f GB in the data directory, %.1f GB in the archive"
+        return "%.1f GB in the data directory, %.1f GB in cold storage"
                         .formatted(localBytes / 1e9, archivedBytes / 1e9)
                 + (dueSegments == 0 ? "" : ", segments still to move: " + dueSegments)
                 + (problem.isEmpty() ? "" : "; " + problem);

@@ -18,6 +18,6 @@ import picocli.CommandLine.Command;
 public final class ClusterCommand extends ToolCommand {
     @Override
     public Integer call() {
-        throw wrongUsage("cluster needs a command");
+        throw wrongUsage("cluster requires a subcommand");
     }
 }

@@ -14,7 +14,7 @@ final class ConflictLines {
         if (answers.stream().allMatch(answer -> answer.conflicts().isEmpty())) {
             return;
         }
-        out.printf("%nother events than on the other nodes, since a disk was set back:%n");
+        out.printf("%nevents that conflict with the other nodes, because a disk was rolled back to an older state:%n");
         for (ClusterStatus answer : answers) {
             for (Conflict conflict : answer.conflicts()) {
                 long events = conflict.endSequence() - conflict.firstSequence();
@@ -23,10 +23,10 @@ final class ConflictLines {
                         answer.nodeIndex(),
                         conflict.partition(),
                         events == 0
-                                ? "none, only its log differs"
-                                : events + " from sequence " + conflict.firstSequence() + " on");
+                                ? "no conflicting events, only the log differs"
+                                : events + " starting at sequence " + conflict.firstSequence());
             }
         }
-        out.println("`sierradb dump --partition N --from SEQUENCE --for-import` there writes them");
+        out.println("to export these events, run `sierradb dump --partition N --from SEQUENCE --for-import` on that node");
     }
 }

@@ -3,10 +3,12 @@ package io.sierra.server.cli.cluster;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.server.cli.transfer.RemoteServer;
+import io.sierra.server.cli.transfer.RespValue;
 import io.sierra.server.cli.transfer.ServerInfo;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.info.ClusterInfo;
 import io.sierra.server.info.Contact;
+import io.sierra.server.info.NextRestart;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,6 +38,10 @@ final class Inquiry {
     private final Set<Integer> unwritable = new HashSet<>();
     private final Map<Integer, ArchiveUse> archives = new TreeMap<>();
     private final Map<Integer, Long> clockJumps = new TreeMap<>();
+    private final Map<Integer, String> rejections = new TreeMap<>();
+
+    /** Nodes that responded to their last request, with a status or with an error. */
+    private final Map<Integer, RemoteServer> responding = new TreeMap<>();
 
     /** Whether the first server gives its TLS address as that for clients; others do so, too. */
     private boolean areClientAddressesTls;
@@ -85,24 +91,36 @@ final class Inquiry {
     /** Status from all nodes that can be reached, this one first. */
     List<ClusterStatus> withOthers(ClusterStatus status) {
         List<ClusterStatus> answers = new ArrayList<>(List.of(status));
+        rejections.clear();
+        responding.keySet().retainAll(Set.of(status.nodeIndex()));
         for (Member member : status.nodes()) {
             if (member.takesPart() && member.index() != status.nodeIndex()) {
-                try {
-                    Optional<RemoteServer> other = serverOf(member);
-                    if (other.isPresent()) {
-                        ask(other.get(), PATIENCE_WITH_OTHERS).ifPresent(answers::add);
-                    }
-                } catch (IOException _) {
-                    // The node's lag stays unknown, which the report shows.
-                }
+                serverOf(member).flatMap(other -> askOther(member, other)).ifPresent(answers::add);
             }
         }
         return answers;
     }
 
-    /** Nodes whose disks accepted no entries at the last inquiry. */
-    Set<Integer> unwritable() {
-        return unwritable;
+    private Optional<ClusterStatus> askOther(Member member, RemoteServer other) {
+        try {
+            return ask(other, PATIENCE_WITH_OTHERS);
+        } catch (RespValue.RefusedException e) {
+            rejections.put(member.index(), String.valueOf(e.getMessage()));
+            responding.put(member.index(), other);
+        } catch (IOException _) {
+            // The node's lag stays unknown, which the report shows.
+        }
+        return Optional.empty();
+    }
+
+    /** Whether the next node can be restarted, given the answers of the last inquiry. */
+    NextRestart nextRestart(List<ClusterStatus> before, List<ClusterStatus> now) {
+        return NextRestart.of(before, now, unwritable, this::contactOf, rejections);
+    }
+
+    /** A warning if only some of the nodes that responded require a password. */
+    Optional<String> passwordWarning() {
+        return PasswordCheck.warning(responding, PATIENCE_WITH_OTHERS);
     }
 
     /** Archives of the nodes that have one, as of their last answers. */
@@ -134,6 +152,7 @@ final class Inquiry {
         String info = ServerInfo.ask(asked, patience, "INFO", "cluster", "persistence");
         try {
             Optional<ClusterStatus> status = ClusterInfo.parse(info);
+            status.ifPresent(of -> responding.put(of.nodeIndex(), asked));
             status.map(ClusterStatus::nodeIndex)
                     .ifPresent(
                             info.contains("aof_last_write_status:err")
@@ -147,7 +166,7 @@ final class Inquiry {
                     (_, _) -> jump.find() ? Long.valueOf(jump.group(1)) : null);
             return status;
         } catch (IllegalArgumentException e) {
-            throw new IOException("it tells nothing of a cluster: " + e.getMessage(), e);
+            throw new IOException("cannot parse the reply to INFO cluster: " + e.getMessage(), e);
         }
     }
 }

@@ -57,8 +57,7 @@ public final class RecoverCommand extends StoreCommand {
             survivor.leaveCluster();
         }
         out().printf(
-                        "%s goes on alone: start it as before, and the other nodes with empty"
-                                + " directories%n",
+                        "recovered %s: start this node as before, and start the other nodes with empty data directories%n",
                         directory);
         out().flush();
         return 0;
@@ -67,7 +66,7 @@ public final class RecoverCommand extends StoreCommand {
     private void report(SingleNodeRecovery survivor) {
         PrintWriter out = out();
         List<Partition> partitions = survivor.partitions();
-        out.printf("node %d has, and nothing before it is missing:%n", survivor.nodeIndex());
+        out.printf("node %d has a complete copy of:%n", survivor.nodeIndex());
         for (Partition partition : partitions) {
             if (partition.events() > 0) {
                 out.printf(
@@ -76,22 +75,21 @@ public final class RecoverCommand extends StoreCommand {
                         partition.events() - 1,
                         partition.laterEntries() == 0
                                 ? ""
-                                : ", and %d later entries, which may not be all"
+                                : ", plus %d later log entries that may be incomplete"
                                         .formatted(partition.laterEntries()));
             }
         }
         List<Integer> absent =
                 partitions.stream().filter(p -> !p.isHere()).map(Partition::id).toList();
         if (!absent.isEmpty()) {
-            out.println("it has nothing of partitions " + text(absent));
+            out.println("this node has no data for partitions " + text(absent));
         }
         List<Integer> damaged = survivor.damagedPartitions();
         if (!damaged.isEmpty()) {
-            out.println("out of service, see 'sierradb verify': partitions " + text(damaged));
+            out.println("offline partitions (run 'sierradb verify' for details): " + text(damaged));
         }
         out.println(
-                "This gives up all later events that only the other nodes had, even if they were"
-                        + " acknowledged.");
+                "Recovery permanently discards all later events that only the other nodes had, even acknowledged events.");
         out.flush();
     }
 
@@ -100,7 +98,7 @@ public final class RecoverCommand extends StoreCommand {
     }
 
     private boolean isConfirmed() throws IOException {
-        out().print("Are the disks of the other nodes lost for good, and is this to go on? [y/N] ");
+        out().print("Continue only if the disks of the other nodes are permanently lost. Continue? [y/N] ");
         out().flush();
         BufferedReader in =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

@@ -50,7 +50,7 @@ final class ResizeCommand extends RemoteCommand {
             Optional<ClusterStatus> status =
                     ClusterInfo.parse(ServerInfo.section(server(), "cluster", PATIENCE));
             out().printf(
-                            "there are to be %d nodes%s%n",
+                            "resizing the cluster to %d nodes%s%n",
                             nodes, status.map(this::whatIsNext).orElse(""));
             out().flush();
             return 0;
@@ -65,7 +65,7 @@ final class ResizeCommand extends RemoteCommand {
     /** Text of an error after its code. */
     private String reasonOf(String error) {
         return error.startsWith("ERR unknown command")
-                ? "the server at %s has a version that cannot do this: upgrade all nodes first"
+                ? "the server at %s is too old to support this command: upgrade all nodes first"
                         .formatted(server())
                 : error.substring(error.indexOf(' ') + 1);
     }
@@ -80,7 +80,7 @@ final class ResizeCommand extends RemoteCommand {
         List<Integer> leaving = up.stream().filter(node -> node >= nodes).toList();
         return leaving.isEmpty()
                 ? ""
-                : ": stop node %s when `sierradb cluster status` says that it can be stopped"
+                : ": stop node %s when `sierradb cluster status` reports that it can be stopped"
                         .formatted(text(leaving));
     }
 

@@ -54,14 +54,14 @@ record SpareNodes(List<Integer> nodes, SortedMap<Integer, String> left) {
             } else if (waiting > 0) {
                 left.put(
                         node,
-                        "erased contents are still in its files (orders that wait: %d%s)"
+                        "its files still contain erased data (pending tombstones: %d%s)"
                                 .formatted(waiting, reason.isEmpty() ? "" : "; " + reason));
             }
         }
     }
 
     private static String unknown(String reason) {
-        return "erased contents may still be in its files (%s)".formatted(reason);
+        return "its files may still contain erased data (%s)".formatted(reason);
     }
 
     void print(PrintWriter out) {
@@ -71,14 +71,13 @@ record SpareNodes(List<Integer> nodes, SortedMap<Integer, String> left) {
                         .map(String::valueOf)
                         .collect(Collectors.joining(", "));
         if (!done.isEmpty()) {
-            out.printf("node %s: holds nothing that is needed, and can be stopped%n", done);
+            out.printf("node %s: no longer needed, and can be stopped%n", done);
             out.println(
-                    "  delete the data then: it has old copies, which no later erasure reaches");
+                    "  then delete the data directory: later erasures do not apply to the old replicas in it");
         }
         left.forEach((node, what) ->
                 out.printf(
-                        "node %d: holds nothing that is needed, but %s: leave it running, or stop"
-                                + " it and delete its data%n",
+                        "node %d: no longer needed, but %s: leave it running, or stop it and delete its data%n",
                         node, what));
     }
 }

@@ -79,17 +79,19 @@ final class StatusCommand extends RemoteCommand {
     @Override
     public Integer call() throws JsonProcessingException, InterruptedException {
         if (watch && json) {
-            throw wrongUsage("--watch is for people, and --json for programs: leave one out");
+            throw wrongUsage("--watch cannot be combined with --json");
         }
         Inquiry inquiry = new Inquiry(server());
         if (waitSeconds != null) {
             if (watch || json) {
-                throw wrongUsage("--wait tells nothing else: leave --watch and --json out");
+                throw wrongUsage("--wait cannot be combined with --watch or --json");
             }
             if (waitSeconds < 0) {
                 throw wrongUsage("--wait must be 0 seconds or more, not " + waitSeconds);
             }
-            return await(inquiry, TimeUnit.SECONDS.toNanos(waitSeconds));
+            int exitCode = await(inquiry, TimeUnit.SECONDS.toNanos(waitSeconds));
+            warnOfPasswords(inquiry);
+            return exitCode;
         }
         Optional<ClusterStatus> answer = ask(inquiry);
         if (answer.isEmpty()) {
@@ -107,6 +109,7 @@ final class StatusCommand extends RemoteCommand {
         List<ClusterStatus> answers = inquiry.withOthers(status);
         if (json) {
             printJson(answers, inquiry, nextRestart(inquiry, answers));
+            warnOfPasswords(inquiry);
         } else {
             print(inquiry, answers);
         }
@@ -114,8 +117,14 @@ final class StatusCommand extends RemoteCommand {
         return watch ? watch(inquiry, answers) : new ClusterHealth(status).isServing() ? 0 : 1;
     }
 
+    /** Warns on standard error, for the modes whose output programs read. */
+    private void warnOfPasswords(Inquiry inquiry) {
+        inquiry.passwordWarning().ifPresent(err()::println);
+        err().flush();
+    }
+
     private String alone() {
-        return "the server at " + server() + " is alone: node.count is 1";
+        return "the server at " + server() + " is not part of a cluster: node.count is 1";
     }
 
     private void print(Inquiry inquiry, List<ClusterStatus> answers) throws InterruptedException {
@@ -126,6 +135,7 @@ final class StatusCommand extends RemoteCommand {
         inquiry.clockJumps()
                 .forEach((node, millis) ->
                         out().printf("%n%s%n", ClockWarning.of("node " + node, millis)));
+        inquiry.passwordWarning().ifPresent(warning -> out().printf("%n%s%n", warning));
         if (!inquiry.archives().isEmpty()) {
             out().println();
             inquiry.archives()
@@ -146,7 +156,7 @@ final class StatusCommand extends RemoteCommand {
                 answers = inquiry.withOthers(status.get());
                 print(inquiry, answers);
             } else {
-                out().println("no node answers");
+                out().println("no node responds");
             }
             out().flush();
         }
@@ -199,21 +209,20 @@ final class StatusCommand extends RemoteCommand {
         } catch (RespValue.RefusedException e) {
             throw failure(e);
         } catch (IOException e) {
-            return new NextRestart(NextRestart.Answer.WAIT, "no answer from " + server());
+            return new NextRestart(NextRestart.Answer.WAIT, "no response from " + server());
         }
     }
 
     /** Looks again if a node lags, since it may be about to catch up. */
     private static NextRestart nextRestart(Inquiry inquiry, List<ClusterStatus> answers)
             throws InterruptedException {
-        NextRestart next =
-                NextRestart.of(answers, answers, inquiry.unwritable(), inquiry::contactOf);
+        NextRestart next = inquiry.nextRestart(answers, answers);
         for (int look = 0; look < LOOKS && next.answer() == NextRestart.Answer.LAGS; look++) {
             Thread.sleep(LOOK_MILLIS);
             Optional<ClusterStatus> status = inquiry.askAny(answers.getFirst());
             if (status.isPresent()) {
                 List<ClusterStatus> now = inquiry.withOthers(status.get());
-                next = NextRestart.of(answers, now, inquiry.unwritable(), inquiry::contactOf);
+                next = inquiry.nextRestart(answers, now);
             }
         }
         return next;

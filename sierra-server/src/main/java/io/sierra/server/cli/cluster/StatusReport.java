@@ -67,9 +67,9 @@ final class StatusReport {
                 "lag");
         status.nodes().forEach(member -> print(member, out));
         list("no leader", health.withoutLeader(), StatusReport::idOf, out);
-        list("no majority of its nodes up", health.withoutMajority(), StatusReport::idOf, out);
+        list("no quorum", health.withoutMajority(), StatusReport::idOf, out);
         list(
-                "fewer than %d copies".formatted(status.replicationFactor()),
+                "fewer than %d replicas".formatted(status.replicationFactor()),
                 health.withFewCopies(),
                 StatusReport::idOf,
                 out);
@@ -83,26 +83,25 @@ final class StatusReport {
                 .filter(member -> !member.refusal().isEmpty())
                 .forEach(member ->
                         out.printf(
-                                "%nnode %d cannot work with node %d: %s%n",
+                                "%nnode %d is incompatible with node %d: %s%n",
                                 member.index(), status.nodeIndex(), member.refusal()));
         health.wrongClocks()
                 .forEach((node, millis) ->
                         out.printf(
-                                "%nthe clock of node %d is %.1f seconds %s those of the others%n",
+                                "%nthe clock of node %d is %.1f seconds %s the other nodes%n",
                                 node, Math.abs(millis) / 1e3, millis > 0 ? "ahead of" : "behind"));
     }
 
     private String summary() {
         int partitions = status.partitions().size();
         if (!status.waitsFor().isEmpty()) {
-            return "the cluster cannot begin yet: it waits for node "
-                    + status.waitsFor().stream()
+            return "the cluster has not formed yet: waiting for node " + status.waitsFor().stream()
                             .map(String::valueOf)
                             .collect(Collectors.joining(" and node "));
         }
         return health.isServing()
                 ? "all %d partitions have a leader".formatted(partitions)
-                : "%d of %d partitions have no leader and take no appends"
+                : "%d of %d partitions have no leader and reject appends"
                         .formatted(health.withoutLeader().size(), partitions);
     }
 
@@ -110,32 +109,31 @@ final class StatusReport {
         int moving = health.toMove().size();
         if (moving > 0) {
             out.printf(
-                    "%d of them are moved to other nodes: %d of %d entries are copied%s%n",
+                    "%d partitions are moving to other nodes: %d of %d log entries copied%s%n",
                     moving,
                     copying.copied(),
                     copying.entries(),
                     copying.unknown().isEmpty()
                             ? ""
-                            : ", and node %s does not tell".formatted(indexes(copying.unknown())));
+                            : ", progress of node %s unknown".formatted(indexes(copying.unknown())));
         }
         health.crowded()
                 .forEach(member ->
                         out.printf(
-                                "the disk of node %d is nearly full: it gets no more partitions%n",
+                                "the disk of node %d is nearly full: no more partitions are assigned to this node%n",
                                 member.index()));
         List<Integer> awaited = health.awaited();
         if (awaited.isEmpty()) {
             health.different().forEach(member -> printCounts(member, out));
         } else {
-            out.printf("partitions move when node %s is there, too%n", indexes(awaited));
+            out.printf("partition moves are waiting for node %s to join%n", indexes(awaited));
         }
         spare.print(out);
     }
 
     private static void printCounts(Member member, PrintWriter out) {
         out.printf(
-                "node %d has node.count = %d and replication.factor = %d: partitions move when all"
-                        + " nodes have the same%n",
+                "node %d has node.count = %d and replication.factor = %d: partitions move only when these settings match on all nodes%n",
                 member.index(), member.wantedNodes(), member.wantedCopies());
     }
 

@@ -99,11 +99,11 @@ final class BackupCommand extends StoreCommand {
     @Override
     public Integer call() throws IOException, SettingsException {
         if (keep != null && (list || keep < 1)) {
-            throw wrongUsage("--keep takes a number from 1 on, and no --list");
+            throw wrongUsage("--keep must be at least 1 and cannot be combined with --list");
         }
         if (address == null ? options.areUsed() : list || namesDataDirectory()) {
             throw wrongUsage(
-                    "--address goes with neither --dir nor --list; --user and --tls go with it");
+                    "--address cannot be combined with --dir or --list; --user and --tls require --address");
         }
         Path targetDirectory = inWorkingDirectory(requireNonNull(target));
         if (list) {
@@ -117,6 +117,7 @@ final class BackupCommand extends StoreCommand {
     private int makeOfFiles(Path targetDirectory) throws IOException, SettingsException {
         Path directory = dataDirectory();
         try (StoreFiles store = StoreFiles.open(directory)) {
+            BackupMethods.checkForFiles(targetDirectory, store);
             return make(
                     targetDirectory,
                     store.meta().storeId(),
@@ -138,6 +139,7 @@ final class BackupCommand extends StoreCommand {
     private int makeOfEvents(RemoteServer server, Path targetDirectory) throws IOException {
         try (RemoteStore source = new RemoteStore(server)) {
             RemoteStore.Cut cut = source.cut();
+            BackupMethods.checkForEvents(targetDirectory, cut.store().storeId());
             return make(
                     targetDirectory,
                     cut.store().storeId(),
@@ -198,8 +200,7 @@ final class BackupCommand extends StoreCommand {
             out.flush();
             removeUnreferencedFiles(backups);
             err.println(
-                    "sierradb: the store is damaged; what is not damaged is in the backup, and"
-                            + " older backups are as they were");
+                    "sierradb: the store is corrupt; the backup contains all intact data, and older backups are unchanged");
             err.flush();
             return 1;
         }

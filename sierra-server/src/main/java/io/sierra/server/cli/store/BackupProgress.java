@@ -73,7 +73,7 @@ final class BackupProgress implements BackupListener {
     public void damaged(String problem) {
         damages++;
         progress.clear();
-        err.println("damaged: " + problem);
+        err.println("corrupt: " + problem);
         err.flush();
     }
 
@@ -91,8 +91,7 @@ final class BackupProgress implements BackupListener {
     public void ofAnotherHistory(String backupId) {
         progress.clear();
         err.printf(
-                "note: backup %s is of a store that went another way: its orders to erase events"
-                        + " are not carried out%n",
+                "note: the history of backup %s has diverged from the restored backup, so its tombstones are not applied%n",
                 backupId);
         err.flush();
     }
@@ -107,9 +106,7 @@ final class BackupProgress implements BackupListener {
     static void noteInstant(BackupManifest manifest, PrintWriter out) {
         if (!manifest.isOfOneInstant()) {
             out.println(
-                    "note: the backup found no instant at which all partitions stood still, so it"
-                        + " may have an event without one that was acknowledged shortly before it"
-                        + " in another partition");
+                    "note: the backup is not a point-in-time snapshot across partitions: it may contain an event but lack one that was acknowledged slightly earlier in another partition");
             out.flush();
         }
     }

@@ -81,7 +81,7 @@ final class CheckReport implements CheckListener {
 
     private static String word(Finding finding) {
         return switch (finding.kind()) {
-            case DATA -> "damaged";
+            case DATA -> "corrupt";
             case INDEX -> "index";
             case NOTE -> "noted";
         };
@@ -133,7 +133,7 @@ final class CheckReport implements CheckListener {
                 counts.events(),
                 counts.gone() == 0
                         ? ""
-                        : String.format(Locale.ROOT, " (and %,d gone)", counts.gone()),
+                        : String.format(Locale.ROOT, " (and %,d expired)", counts.gone()),
                 counts.streams() == 0 ? "" : String.format(", %,d streams", counts.streams()),
                 readBytes / 1e6,
                 seconds);

@@ -111,7 +111,7 @@ final class Dump {
         if (store != null) {
             List<LooseSegment> log = segment.logIn(store);
             if (log.isEmpty() && logs.isEmpty()) {
-                throw new CommandFailedException(store + " is not the store of " + segment.path());
+                throw new CommandFailedException(segment.path() + " does not belong to the store in " + store);
             }
             if (!logs.contains(log)) {
                 logs.add(log);
@@ -123,16 +123,13 @@ final class Dump {
     private static LooseSegment segmentAt(Path path) throws IOException {
         Path absolute = path.toAbsolutePath().normalize();
         if (absolute.getParent() == null) {
-            throw new CommandFailedException(path + " is no file");
+            throw new CommandFailedException(path + " is not a file");
         }
         try {
             return LooseSegment.of(absolute);
         } catch (CorruptSegmentException e) {
             throw new CommandFailedException(
-                    e.getMessage()
-                            + ": it is no segment file, or its header is damaged; if it is in a"
-                            + " store, name the store with --dir and the segment with --bucket"
-                            + " and --segment",
+                    e.getMessage() + ": the file is not a segment, or its header is corrupt; for a segment of a store, use --dir with --bucket and --segment",
                     e);
         }
     }

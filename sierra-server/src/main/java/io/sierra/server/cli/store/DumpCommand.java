@@ -130,8 +130,7 @@ final class DumpCommand extends StoreCommand {
     private void noteIsolatedFile() {
         PrintWriter err = err();
         err.println(
-                "note: the file is in no store or backup target, so only its own tombstones"
-                        + " apply; name its store with --dir");
+                "note: the file is not in a store or backup target, so only its own tombstones apply; specify its store with --dir");
         err.flush();
     }
 
@@ -148,16 +147,16 @@ final class DumpCommand extends StoreCommand {
     private void checkSelection() {
         long selections = Stream.of(file, bucket, partition, stream).filter(o -> o != null).count();
         if (selections != 1) {
-            throw wrongUsage("name one of FILE, --bucket, --partition and --stream");
+            throw wrongUsage("specify exactly one of FILE, --bucket, --partition and --stream");
         }
         if (segment != null && bucket == null) {
-            throw wrongUsage("--segment goes with --bucket");
+            throw wrongUsage("--segment requires --bucket");
         }
         if (forImport && partition == null && stream == null) {
-            throw wrongUsage("--for-import goes with --partition or --stream");
+            throw wrongUsage("--for-import requires --partition or --stream");
         }
         if (partitionKey != null && stream == null) {
-            throw wrongUsage("--partition-key goes with --stream");
+            throw wrongUsage("--partition-key requires --stream");
         }
         requireFrom("--from", from, 0);
         requireFrom("--to", to, from);

@@ -81,8 +81,8 @@ final class RepairCommand extends StoreCommand {
             if (plan.isEmpty() || !yes) {
                 out().println(
                                 plan.isEmpty()
-                                        ? "nothing of this can be repaired:"
-                                        : "--yes would do this:");
+                                        ? "none of the following can be repaired:"
+                                        : "repair plan (add --yes to apply it):");
                 lines.forEach(out()::println);
                 out().println("nothing was changed");
                 out().flush();
@@ -93,7 +93,7 @@ final class RepairCommand extends StoreCommand {
             ReadProgress progress = newProgress(RepairRun.plannedBytes(store, plan));
             String side = RepairRun.carryOut(store, plan, Instant.now(), progress);
             progress.end();
-            out().println("what was replaced is in " + store.describe(side));
+            out().println("the replaced files were saved in " + store.describe(side));
             out().flush();
         }
         return verify(directory);

@@ -62,7 +62,7 @@ final class RestoreCommand extends StoreCommand {
     @Override
     public Integer call() throws IOException, SettingsException {
         if (!namesDataDirectory()) {
-            throw wrongUsage("--dir is missing: restore names the directory that it writes to");
+            throw wrongUsage("--dir is required: specify the directory to restore into");
         }
         PrintWriter out = out();
         PrintWriter err = err();
@@ -76,9 +76,9 @@ final class RestoreCommand extends StoreCommand {
                         Restore.restore(backups, manifest, device, progress, isAsItWas);
                 double seconds = progress.end();
                 BackupProgress.noteInstant(manifest, out);
-                manifest.damages().forEach(damage -> err.println("damaged: " + damage));
+                manifest.damages().forEach(damage -> err.println("corrupt: " + damage));
                 damages.forEach((partition, damage) ->
-                        err.printf("partition %d is out of service: %s%n", partition, damage));
+                        err.printf("partition %d is offline: %s%n", partition, damage));
                 err.flush();
                 progress.printDeletions(out);
                 out.printf(

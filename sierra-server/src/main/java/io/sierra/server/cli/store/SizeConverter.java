@@ -17,6 +17,6 @@ final class SizeConverter implements ITypeConverter<Long> {
             // the exception below explains it
         }
         throw new TypeConversionException(
-                "'" + text + "' must be a size from 1 on, in bytes or like \"64KB\", \"50MB\"");
+                "'" + text + "' must be a positive size, in bytes or with a unit, such as \"64KB\" or \"50MB\"");
     }
 }

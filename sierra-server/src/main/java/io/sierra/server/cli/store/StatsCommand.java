@@ -85,12 +85,11 @@ final class StatsCommand extends StoreCommand {
                 stats.store().segmentSizeBytes());
         if (stats.store().features().contains(Features.EXPIRED)) {
             out.println(
-                    "events, streams and data bytes include what has expired; ECOUNT and verify"
-                            + " count what is left");
+                    "events, streams and data bytes include expired events; ECOUNT and verify exclude them");
         }
         if (sum(stats, BucketStats::archivedSegments) > 0) {
             out.printf(
-                    "%,d of the segments, %,d bytes, are in the archive%n",
+                    "%,d of the segments, %,d bytes, are in cold storage%n",
                     sum(stats, BucketStats::archivedSegments),
                     sum(stats, BucketStats::archivedBytes));
         }
@@ -119,7 +118,7 @@ final class StatsCommand extends StoreCommand {
                     bucket.spareBytes());
             if (!bucket.segmentsWithoutIndex().isEmpty()) {
                 out.printf(
-                        "       streams of segments %s are not counted: they have no index%n",
+                        "       the stream count excludes segments %s, which have no index%n",
                         bucket.segmentsWithoutIndex());
             }
         }
@@ -130,7 +129,7 @@ final class StatsCommand extends StoreCommand {
                     partition.partitionId(),
                     partition.bucketId(),
                     partition.events(),
-                    partition.damage().isEmpty() ? "" : "  out of service: " + partition.damage());
+                    partition.damage().isEmpty() ? "" : "  offline: " + partition.damage());
         }
         if (!stats.largestStreams().isEmpty()) {
             out.printf("%n%9s %14s  %s%n", "partition", "events", "stream");

@@ -135,7 +135,7 @@ final class TextFramePrinter implements FramePrinter {
         Damage.LostFrame lost = damage.header();
         if (lost != null) {
             out.printf(
-                    "    its header tells: partition %d, log index %d, sequences %d to %d%n",
+                    "    according to its header: partition %d, log index %d, sequences %d to %d%n",
                     lost.partitionId(),
                     lost.lastLogIndex(),
                     lost.firstSequence(),
@@ -154,6 +154,6 @@ final class TextFramePrinter implements FramePrinter {
                 "%s @%d end%s%n",
                 file,
                 fileOffset,
-                tornTail ? ", and behind it an unfinished write that was never synced" : "");
+                tornTail ? ", followed by an incomplete write that was never synced" : "");
     }
 }

@@ -36,7 +36,7 @@ final class Terminal {
         try {
             return (int) IS_TERMINAL.invokeExact(fileDescriptor) == 1;
         } catch (Throwable e) {
-            throw new IllegalStateException("isatty takes a number and throws nothing", e);
+            throw new IllegalStateException("unexpected exception from isatty", e);
         }
     }
 }

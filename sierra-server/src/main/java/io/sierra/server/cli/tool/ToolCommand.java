@@ -67,7 +67,7 @@ public abstract class ToolCommand implements Callable<Integer> {
 
     private CommandLine commandLine() {
         if (spec == null) {
-            throw new IllegalStateException("not called by picocli, which fills the fields");
+            throw new IllegalStateException("the command was not initialized by picocli");
         }
         return spec.commandLine();
     }

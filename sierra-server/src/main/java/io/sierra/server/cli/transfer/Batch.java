@@ -268,7 +268,7 @@ final class Batch {
         }
         if (!isOfTheEvent(refusal)) {
             throw new CommandFailedException(
-                    item.place() + ": the server cannot go on: " + lastRefusal);
+                    item.place() + ": the server cannot continue the import: " + lastRefusal);
         }
         onRefused.accept(item, lastRefusal);
         return true;

@@ -69,9 +69,8 @@ final class DerivedEventId {
         boolean isFull = occurrences.size() >= occurrences.resizeThreshold();
         if (isFull && grownBytes > Runtime.getRuntime().maxMemory() / 4 * 3) {
             throw new CommandFailedException(
-                    "%,d lines without event_id are all that fit into memory; SIERRA_HEAP=4g gives"
-                                    .formatted(occurrences.size())
-                            + " more, and the same import goes on where it was");
+                    "out of memory after %,d lines without event_id; increase the heap, for example with SIERRA_HEAP=4g,"
+                                    .formatted(occurrences.size()) + " and run the same import again to resume it");
         }
     }
 

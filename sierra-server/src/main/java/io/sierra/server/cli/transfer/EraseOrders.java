@@ -62,7 +62,7 @@ final class EraseOrders {
             throws BadLineException {
         Erasure erasure = Erasure.parse(0, 0, 0, 0, event.payload());
         if (erasure == null || erasure.expiry() != null) {
-            throw new BadLineException("the payload does not tell what to erase");
+            throw new BadLineException("the payload does not specify which events to erase");
         }
         String stream = erasure.streamId().toString();
         UUID key = streams.moved(stream, keyIn(event.payload()));

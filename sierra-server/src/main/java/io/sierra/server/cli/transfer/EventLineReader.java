@@ -98,9 +98,8 @@ final class EventLineReader {
             return new EventLineReader(line, parser, timestampUnit).read();
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
-                    "a string is longer than %,d characters, which is what fits into memory;"
-                                    .formatted(MAX_STRING_LENGTH)
-                            + " SIERRA_HEAP=2g gives more",
+                    "a string exceeds the memory limit of %,d characters;"
+                                    .formatted(MAX_STRING_LENGTH) + " increase the heap, for example with SIERRA_HEAP=2g",
                     e);
         } catch (JsonProcessingException e) {
             throw new BadLineException(
@@ -110,7 +109,7 @@ final class EventLineReader {
                                     line.countCharacters(e.getLocation().getColumnNr())),
                     e);
         } catch (CharacterCodingException e) {
-            throw new BadLineException("half a surrogate pair is no character", e);
+            throw new BadLineException("a string contains an unpaired UTF-16 surrogate", e);
         } catch (IOException e) {
             throw new BadLineException(String.valueOf(e.getMessage()), e);
         }
@@ -121,7 +120,7 @@ final class EventLineReader {
             throw new BadLineException(
                     "a line must hold a JSON object"
                             + (parser.hasToken(JsonToken.START_ARRAY)
-                                    ? ", not an array (jq -c '.[]' makes lines of one)"
+                                    ? ", not an array (convert it with jq -c '.[]')"
                                     : ""));
         }
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
@@ -135,10 +134,8 @@ final class EventLineReader {
         if (parser.nextToken() != null) {
             boolean hasReturn = parser.currentTokenLocation().getLineNr() > 1; // Jackson counts CR
             throw new BadLineException(
-                    "something follows the object"
-                            + (hasReturn
-                                    ? ": lines must end with LF, not with CR alone"
-                                            + " (tr '\\r' '\\n' makes them so)"
+                    "unexpected text after the JSON object" + (hasReturn
+                                    ? ": lines must end with LF, not with CR alone (convert them with tr '\\r' '\\n')"
                                     : ""));
         }
         return event();
@@ -161,7 +158,7 @@ final class EventLineReader {
             default -> {
                 if (!OF_EXPORT.contains(field)) {
                     throw new BadLineException(
-                            "there is no field %s, only stream, name, timestamp, payload, metadata,"
+                            "unknown field %s; the valid fields are stream, name, timestamp, payload, metadata,"
                                             .formatted(field)
                                     + " event_id and partition_key");
                 }
@@ -267,7 +264,7 @@ final class EventLineReader {
             parser.skipChildren();
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
-                    "%s is nested deeper than %,d levels; as a string it can be any text"
+                    "%s is nested deeper than %,d levels; encode it as a string instead"
                             .formatted(field, JsonText.MAX_DEPTH),
                     e);
         }

@@ -93,22 +93,21 @@ final class ExportCommand extends RemoteCommand {
             }
             if (filter.ofUsers() > 0) {
                 err().printf(
-                                "%,d events of the stream $users, which set users, were left out;"
-                                        + " --users takes them%n",
+                                "skipped %,d events of the stream $users, which defines users; add --users to include them%n",
                                 filter.ofUsers());
             }
             return 0;
         } catch (RespValue.RefusedException e) {
-            throw new CommandFailedException("the server answered: " + e.getMessage(), e);
+            throw new CommandFailedException("the server returned an error: " + e.getMessage(), e);
         }
     }
 
     private void checkSelection() {
         if (stream != null && partition != null) {
-            throw wrongUsage("--stream and --partition exclude each other");
+            throw wrongUsage("--stream cannot be combined with --partition");
         }
         if (partitionKey != null && stream == null) {
-            throw wrongUsage("--partition-key goes with --stream only");
+            throw wrongUsage("--partition-key requires --stream");
         }
         if (filter.isEmptyRange()) {
             throw wrongUsage("--to-time must be after --from-time");
@@ -144,9 +143,9 @@ final class ExportCommand extends RemoteCommand {
 
     private String noSuchStream(String name) {
         return partitionKey == null
-                ? "there is no stream '%s'; if it was written with another partition key than its own, --partition-key names that"
+                ? "stream '%s' does not exist; if it was written with a custom partition key, specify --partition-key"
                         .formatted(name)
-                : "there is no stream '%s' with partition key %s".formatted(name, partitionKey);
+                : "stream '%s' does not exist with partition key %s".formatted(name, partitionKey);
     }
 
     private static String summary(long written, Progress progress) {

@@ -50,7 +50,7 @@ final class Exporter {
             next = writeAll(page, scan.position(), next);
             if (more && next == start) {
                 throw new IOException(
-                        "the server has more events after " + next + " but sends none");
+                        "the server reports more events after position " + next + " but returns none");
             }
             progress.update(read, (double) read / Math.max(read, expected));
         }
@@ -59,7 +59,7 @@ final class Exporter {
     private long writeAll(RespValue.Dictionary page, String position, long next)
             throws IOException {
         if (!(page.get("events") instanceof RespValue.Array(List<RespValue> events))) {
-            throw new IOException("unexpected reply: events are no array");
+            throw new IOException("unexpected reply: the field events is not an array");
         }
         Set<RespValue> obsolete = ObsoleteSnapshots.in(events, link);
         long end = next;

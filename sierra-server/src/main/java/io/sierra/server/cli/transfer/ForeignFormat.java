@@ -14,9 +14,9 @@ enum ForeignFormat {
     UTF_16_LITTLE_UNMARKED("7b00", "is UTF-16", "iconv -f UTF-16LE -t UTF-8"),
     UTF_16_BIG_UNMARKED("007b", "is UTF-16", "iconv -f UTF-16BE -t UTF-8"),
     ZIP("504b0304", "is a zip file", "unzip -p"),
-    ZSTD("28b52ffd", "is packed by zstd", "zstd -dc"),
-    XZ("fd377a585a00", "is packed by xz", "xz -dc"),
-    BZIP2("425a68", "is packed by bzip2", "bzip2 -dc");
+    ZSTD("28b52ffd", "is compressed with zstd", "zstd -dc"),
+    XZ("fd377a585a00", "is compressed with xz", "xz -dc"),
+    BZIP2("425a68", "is compressed with bzip2", "bzip2 -dc");
 
     /** Length of the longest beginning, which identifies any of them. */
     static final int HEAD_BYTES = 6;
@@ -45,7 +45,7 @@ enum ForeignFormat {
 
     /** Describes the format, and how to convert the file. */
     String problem() {
-        return "%s, and import reads UTF-8, plain or packed by gzip; %s converts it"
+        return "%s, but import reads only UTF-8, plain or compressed with gzip; convert it with %s"
                 .formatted(finding, converter);
     }
 }

@@ -84,11 +84,11 @@ final class GzipStream extends InputStream {
         memberOffset = fileOffset + next;
         if (number(2) != MAGIC) {
             throw new IOException(
-                    "a gzip member should begin at offset %d of the file, but something else does"
+                    "expected a gzip member at offset %d of the file, but found other data"
                             .formatted(memberOffset));
         }
         if (number(1) != DEFLATE) {
-            throw damaged("unknown method");
+            throw damaged("unknown compression method");
         }
         int flags = (int) number(1);
         drop(TIME_AND_SYSTEM_BYTES);
@@ -112,7 +112,7 @@ final class GzipStream extends InputStream {
         next = end - inflater.getRemaining();
         long lengthBytes = inflater.getBytesWritten() & 0xFFFF_FFFFL;
         if (number(Integer.BYTES) != checksum.getValue() || number(Integer.BYTES) != lengthBytes) {
-            throw damaged("its checksum does not fit, so what was read of it may be wrong");
+            throw damaged("checksum mismatch, so the lines already read from it may be wrong");
         }
         inflater.reset();
         checksum.reset();
@@ -143,7 +143,7 @@ final class GzipStream extends InputStream {
 
     private void requireMore() throws IOException {
         if (!hasMore()) {
-            throw damaged("the file ends within it");
+            throw damaged("unexpected end of file");
         }
     }
 
@@ -163,7 +163,7 @@ final class GzipStream extends InputStream {
 
     private IOException damaged(String problem) {
         return new IOException(
-                "the gzip member at offset %d of the file is damaged: %s"
+                "the gzip member at offset %d of the file is corrupt: %s"
                         .formatted(memberOffset, problem));
     }
 

@@ -181,7 +181,7 @@ final class Importer implements AutoCloseable {
             selector.report();
             if (renumbered > 0) {
                 tell(
-                        "%,d events have lower versions than in the file, which lacks earlier ones: versions that applications have recorded do not fit this store"
+                        "%,d events received lower versions than in the file, because the file lacks earlier events: versions that applications have recorded are not valid in this store"
                                 .formatted(renumbered));
             }
             if (skipped > 0) {
@@ -200,7 +200,7 @@ final class Importer implements AutoCloseable {
             tell(
                     moved.stream()
                             .map(item -> item.event().stream())
-                            .collect(Collectors.joining(", ", "positions are set in ", "")));
+                            .collect(Collectors.joining(", ", "imported the consumer checkpoints in ", "")));
         }
         if (options.unfinished() == null) {
             positions.requireFinished(link);

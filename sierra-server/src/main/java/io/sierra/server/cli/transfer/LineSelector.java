@@ -123,10 +123,7 @@ final class LineSelector {
                 && IdProbe.isStored(
                         first.with(oldId, first.partitionKey()), link, new Patience(timeout))) {
             tell.accept(
-                    file.place()
-                            + " was stored by an older release or from standard input, so the"
-                            + " file's lines keep the ids that they have there; --source WORD"
-                            + " tells another file apart");
+                    file.place() + " was already imported by an older release or from standard input, so the import reuses those event IDs; if this is a different file, specify --source WORD");
             return new DerivedEventId("", keyRule);
         }
         return new DerivedEventId(source, keyRule);
@@ -144,32 +141,32 @@ final class LineSelector {
     void report() {
         if (ofUsers > 0) {
             tell.accept(
-                    "%,d lines of the stream $users, which set users, were left out; --users takes them"
+                    "skipped %,d lines of the stream $users, which defines users; add --users to import them"
                             .formatted(ofUsers));
         }
         if (ofRules > 0) {
             tell.accept(
-                    "%,d lines of the stream $retention were left out; set the rules of this store with ERETAIN"
+                    "skipped %,d lines of the stream $retention; set the retention policies of this store with ERETAIN"
                             .formatted(ofRules));
         }
         if (ordersLeftOut > 0) {
             tell.accept(
-                    "%,d lines StreamErased, which erase events, were left out; --erase takes them"
+                    "skipped %,d StreamErased lines, which erase events; add --erase to apply them"
                             .formatted(ordersLeftOut));
         }
         if (expiriesLeftOut > 0) {
             tell.accept(
-                    "%,d lines StreamTrimmed and PrefixExpired were left out: they name versions and sequences of the old store"
+                    "skipped %,d StreamTrimmed and PrefixExpired lines: they refer to versions and sequences of the old store"
                             .formatted(expiriesLeftOut));
         }
         if (strays > 0) {
             tell.accept(
-                    "%,d lines that clients had appended to the server's own streams were left out; give those streams other names to keep them"
+                    "skipped %,d lines that clients had appended to system streams; rename those streams to import the lines"
                             .formatted(strays));
         }
         if (deleted > 0) {
             tell.accept(
-                    "the contents of %,d lines were left out: tombstones in the same file delete or erase them"
+                    "omitted the contents of %,d lines: tombstones in the same file delete or erase them"
                             .formatted(deleted));
         }
     }

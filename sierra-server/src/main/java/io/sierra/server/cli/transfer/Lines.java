@@ -70,9 +70,8 @@ final class Lines {
             takeTo(line);
             if (line.lengthBytes() > maxLineBytes) {
                 throw new BadLineException(
-                        "the line is longer than %,d bytes, which is what fits into memory;"
-                                        .formatted(maxLineBytes)
-                                + " SIERRA_HEAP=2g gives more");
+                        "the line exceeds the memory limit of %,d bytes;"
+                                        .formatted(maxLineBytes) + " increase the heap, for example with SIERRA_HEAP=2g");
             }
         }
         line.removeLast('\r');

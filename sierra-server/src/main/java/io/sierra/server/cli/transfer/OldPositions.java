@@ -136,10 +136,7 @@ final class OldPositions {
         }
         if (!unfinished.isEmpty()) {
             throw new CommandFailedException(
-                    "these had events left to handle, and their positions mean nothing in another"
-                            + " store:"
-                            + String.join("", unfinished)
-                            + "%nLet them finish and export again. Or choose where they begin here: with --unfinished=START all events come again, with --unfinished=END those that were left never come"
+                    "these consumers had unprocessed events, and their checkpoints are not valid in another store:" + String.join("", unfinished) + "%nLet the consumers catch up and export again, or choose where they resume: --unfinished=START redelivers all events, and --unfinished=END skips the unprocessed events"
                                     .formatted());
         }
     }
@@ -169,7 +166,7 @@ final class OldPositions {
             }
             boolean isFinished = leftFor(state).isEmpty();
             if (hasOwn(line, link)) {
-                tell.accept(line.stream() + " has positions here and keeps them");
+                tell.accept(line.stream() + " already has checkpoints in this store, which are kept");
             } else if (isFinished || unfinished != null) {
                 boolean isAtEnd = isFinished || unfinished == Unfinished.END;
                 byte[] payload =

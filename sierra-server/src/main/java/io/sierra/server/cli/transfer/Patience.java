@@ -35,7 +35,7 @@ final class Patience {
      */
     void pause(String refusal) throws IOException {
         if (System.nanoTime() - progressNanos > limit.toNanos()) {
-            throw new CommandFailedException("the server does not take more events: " + refusal);
+            throw new CommandFailedException("timed out while the server was rejecting appends: " + refusal);
         }
         ServerLink.pause(pauseMillis);
         pauseMillis = ServerLink.longer(pauseMillis);

@@ -43,7 +43,7 @@ public record RemoteServer(HostAndPort address, Credentials credentials, @Nullab
     public CommandFailedException failure(IOException cause) {
         String what =
                 cause instanceof RespValue.RefusedException
-                        ? address + " refuses: "
+                        ? address + " rejected the request: "
                         : "no SierraDB server at " + address + ": ";
         return new CommandFailedException(what + cause.getMessage(), cause);
     }

@@ -52,7 +52,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             cut = read(link.ask(client -> client.call("ECUT")).asDictionary());
         } catch (RespValue.RefusedException e) {
             link.close();
-            throw new CommandFailedException("the server answered: " + e.getMessage(), e);
+            throw new CommandFailedException("the server returned an error: " + e.getMessage(), e);
         } catch (IOException | RuntimeException e) {
             link.close();
             throw e;
@@ -137,7 +137,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 hasAll = true;
             } else if (System.nanoTime() - lastNewsNanos > PATIENCE.toNanos()) {
                 throw new IOException(
-                        "the server does not show event %d of partition %d, which is confirmed"
+                        "timed out waiting for the server to return committed event %d of partition %d"
                                 .formatted(next, partitionId));
             } else {
                 ServerLink.pause(PAUSE_MILLIS);

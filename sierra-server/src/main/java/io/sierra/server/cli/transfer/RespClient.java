@@ -14,9 +14,7 @@ import java.util.List;
 final class RespClient implements AutoCloseable {
     /** Error in the place of the server's, which is that of Redis and speaks of HELLO. */
     private static final String NO_PASSWORD =
-            "NOAUTH the server needs a password: set "
-                    + Credentials.VARIABLE
-                    + ", and --user unless it is the default user's";
+            "NOAUTH the server requires a password: set " + Credentials.VARIABLE + ", and add --user for a user other than default";
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -56,8 +54,8 @@ final class RespClient implements AutoCloseable {
         } catch (EOFException | SocketException e) {
             String hint =
                     server.tls() == null
-                            ? "if clients come by TLS there: --tls"
-                            : "if clients need a certificate there: --cert";
+                            ? "if the port requires TLS, add --tls"
+                            : "if the server requires a client certificate, add --cert";
             throw new IOException("%s (%s)".formatted(e.getMessage(), hint), e);
         }
     }

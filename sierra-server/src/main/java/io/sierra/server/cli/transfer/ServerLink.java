@@ -66,7 +66,7 @@ final class ServerLink implements AutoCloseable {
                 }
                 if (System.nanoTime() - firstFailureNanos > patience.toNanos()) {
                     throw new CommandFailedException(
-                            "lost the server at " + server + ": " + e.getMessage(), e);
+                            "lost the connection to " + server + ": " + e.getMessage(), e);
                 }
                 pause(pause);
             }

@@ -66,7 +66,7 @@ public final class ServerOptions {
 
     private @Nullable ClientTls tls() {
         if (key != null && certificate == null) {
-            throw new CommandFailedException("--key needs --cert, the certificate that it is of");
+            throw new CommandFailedException("--key requires --cert");
         }
         try {
             return usesTls() ? ClientTls.of(authorities, certificate, key) : null;

@@ -54,10 +54,7 @@ final class TaggedStreams {
         if (before != NONE && before != key) {
             olderKeys.put(name, before);
             throw new BadLineException(
-                    "partition_key is another one than in lines before, but a stream with a tag in"
-                            + " its name has one only: these are two streams, so give one of them"
-                            + " another name than "
-                            + stream);
+                    "partition_key differs from earlier lines, but a stream with a tag can have only one partition key: rename one of the two streams called " + stream);
         }
         return null;
     }

@@ -21,7 +21,7 @@ final class Timestamps {
     private static final BigDecimal SECONDS_END = BigDecimal.valueOf(100_000_000_000L);
 
     /** End of the messages about numbers in a file. */
-    static final String UNITS = "; --timestamps s, ms, us or ns says what it is";
+    static final String UNITS = "; specify the unit with --timestamps s, ms, us or ns";
 
     private static final BigDecimal LAST = BigDecimal.valueOf(Long.MAX_VALUE);
 
@@ -35,13 +35,13 @@ final class Timestamps {
         BigDecimal number = new BigDecimal(text);
         String doubt = null;
         if (number.compareTo(SECONDS_START) >= 0 && number.compareTo(SECONDS_END) < 0) {
-            doubt = "can only be seconds";
+            doubt = "looks like seconds";
         } else if (number.stripTrailingZeros().scale() > 0) {
             doubt = "has a fraction";
         }
         return doubt == null
                 ? null
-                : "must be milliseconds since 1970, and %s %s".formatted(text, doubt);
+                : "must be milliseconds since 1970, but %s %s".formatted(text, doubt);
     }
 
     /**
@@ -70,12 +70,12 @@ final class Timestamps {
             String doubt = doubtAbout(text);
             if (doubt != null) {
                 throw new TypeConversionException(
-                        "it " + doubt + "; write a time like " + TimeText.EXAMPLE);
+                        "the time " + doubt + "; write a time like " + TimeText.EXAMPLE);
             }
             try {
                 return TimeText.millisOf(text);
             } catch (IllegalArgumentException e) {
-                throw new TypeConversionException("it " + e.getMessage());
+                throw new TypeConversionException("the time " + e.getMessage());
             }
         }
     }

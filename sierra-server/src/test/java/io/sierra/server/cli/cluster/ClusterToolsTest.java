@@ -75,6 +75,7 @@ final class ClusterToolsTest {
             importEvents(cluster, 2, 300);
             String second = run("backup", "target", "--address", cluster.address(3)).out();
             assertThat(second).contains(": 700 events in ").doesNotContain("note:");
+            assertMethodsCannotBeMixed(cluster);
             events = export(cluster, 0);
             assertThat(events).hasSize(700);
             for (int node = 1; node < 5; node++) {
@@ -90,6 +91,15 @@ final class ClusterToolsTest {
             importEvents(cluster, 1, 50);
             appendTogether(cluster);
         }
+    }
+
+    private void assertMethodsCannotBeMixed(RealCluster cluster) {
+        String data = cluster.data(0).toString();
+        assertThat(CommandRun.of(home, "backup", "target", "--dir", data).err())
+                .contains("contains backups made with --address");
+        run("backup", "files", "--dir", data);
+        assertThat(CommandRun.of(home, "backup", "files", "--address", cluster.address(0)).err())
+                .contains("contains backups made with --dir");
     }
 
     /** Streams with a common tag share a key, which the backup has kept. */
@@ -108,12 +118,12 @@ final class ClusterToolsTest {
             cluster.startAll();
             String[] address = {"--address", cluster.address(1)};
             assertThat(run("cluster", "resize", "5", address[0], address[1]).out())
-                    .isEqualTo("there are to be 5 nodes: start node 3, 4 with --node-count 5\n");
-            awaitStatus(cluster.address(1), "\npartitions move when node 3, 4 is there, too\n");
+                    .isEqualTo("resizing the cluster to 5 nodes: start node 3, 4 with --node-count 5\n");
+            awaitStatus(cluster.address(1), "\npartition moves are waiting for node 3, 4 to join\n");
             assertThat(run("cluster", "resize", "2", address[0], address[1]).out())
                     .isEqualTo(
-                            "there are to be 2 nodes: stop node 2 when `sierradb cluster status`"
-                                    + " says that it can be stopped\n");
+                            "resizing the cluster to 2 nodes: stop node 2 when `sierradb cluster status`"
+                                    + " reports that it can be stopped\n");
             assertThat(CommandRun.of(home, "cluster", "resize", "1", address[0], address[1]))
                     .isEqualTo(
                             new CommandRun(
@@ -129,7 +139,7 @@ final class ClusterToolsTest {
             String address = "127.0.0.1:" + server.address().getPort();
 
             assertThat(CommandRun.of(home, "cluster", "resize", "3", "--address", address).err())
-                    .startsWith("sierradb: " + address + " refuses: NOAUTH the server needs a");
+                    .startsWith("sierradb: " + address + " rejected the request: NOAUTH the server requires a");
         }
     }
 
@@ -144,7 +154,7 @@ final class ClusterToolsTest {
                 run("cluster", "resize", "2", "--address", cluster.address(0));
                 awaitStatus(
                         cluster.address(0),
-                        "\nnode 2: holds nothing that is needed, and can be stopped\n");
+                        "\nnode 2: no longer needed, and can be stopped\n");
                 for (int i = 0; i < 20; i++) {
                     client.callWithText("EERASE", "客户-" + i, "-", "+");
                 }
@@ -153,8 +163,7 @@ final class ClusterToolsTest {
                     .doesNotContain("can be stopped");
             awaitStatus(
                     cluster.address(1),
-                    "\nnode 2: holds nothing that is needed, but erased contents are still in its"
-                            + " files (orders that wait: ");
+                    "\nnode 2: no longer needed, but its files still contain erased data (pending tombstones: ");
         }
     }
 
@@ -244,7 +253,7 @@ final class ClusterToolsTest {
             String survivor = cluster.data(1).toString();
 
             String report = run("cluster", "recover", "--dir", survivor, "--yes").out();
-            assertThat(report).contains("node 1 has", "goes on alone");
+            assertThat(report).contains("node 1 has", ": start this node as before");
             assertThat(CommandRun.of(home, "cluster", "recover", "--dir", survivor).err())
                     .contains("is not the data directory of a cluster node");
 

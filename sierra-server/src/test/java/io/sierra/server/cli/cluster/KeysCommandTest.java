@@ -24,9 +24,7 @@ final class KeysCommandTest {
                 .isEqualTo(
                         new CommandRun(
                                 0,
-                                file
-                                        + " is made: copy it to all nodes and set cluster.keys"
-                                        + " there\n",
+                                "created " + file + ": copy this file to all nodes and set cluster.keys to its path\n",
                                 ""));
         assertThat(file).isNotEmptyFile();
     }
@@ -38,7 +36,7 @@ final class KeysCommandTest {
         CommandRun run = CommandRun.of(home, "cluster", "keys", file.toString());
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).startsWith("sierradb: " + file + " is there already: ");
+        assertThat(run.err()).startsWith("sierradb: " + file + " already exists and was not overwritten: ");
         assertThat(file).hasContent("in use");
     }
 
@@ -53,7 +51,7 @@ final class KeysCommandTest {
                         new CommandRun(
                                 1,
                                 "",
-                                "sierradb: there is no directory " + home.resolve("none") + "\n"));
+                                "sierradb: directory " + home.resolve("none") + " does not exist\n"));
     }
 
     @Test
@@ -64,7 +62,7 @@ final class KeysCommandTest {
                                 2,
                                 "",
                                 """
-                                sierradb: cluster needs a command
+                                sierradb: cluster requires a subcommand
                                 see sierradb cluster --help
                                 """));
         assertThat(CommandRun.of(home, "cluster", "keys").exitCode()).isEqualTo(2);

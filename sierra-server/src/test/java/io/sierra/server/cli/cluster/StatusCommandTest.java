@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestServer;
@@ -15,6 +16,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -96,6 +98,49 @@ final class StatusCommandTest {
                         "restart: wait, node 2 does not answer at");
     }
 
+    private static TestServer withPassword() throws IOException {
+        return new TestServer(s -> s.access = new AccessOptions("secret", null, null, true));
+    }
+
+    private CommandRun statusWith(String password) {
+        asked.node.join(cluster.status());
+        return CommandRun.of(
+                home,
+                Map.of("REDISCLI_AUTH", password),
+                "cluster",
+                "status",
+                "--address",
+                addressOf(asked));
+    }
+
+    @Test
+    void status_passwordOnSomeNodes_warnsAndNamesTheRejection() throws IOException {
+        other.close();
+        other = withPassword();
+        cluster.clientAddresses = List.of(addressOf(asked), addressOf(other), "");
+        otherAnswers(99);
+        String warning =
+                "warning: a password is set on node 1 but not on node 0: set the same"
+                        + " access.password on all nodes\n";
+
+        CommandRun waited = status("--wait=0");
+        assertThat(waited.exitCode()).isEqualTo(1);
+        assertThat(waited.out())
+                .startsWith(
+                        "restart: wait, node 1 rejected the request: NOAUTH the server requires a"
+                                + " password: set REDISCLI_AUTH");
+        assertThat(waited.err()).isEqualTo(warning);
+        assertThat(status().out()).contains(warning);
+        assertThat(status("--json").err()).isEqualTo(warning);
+        assertThat(statusWith("secret").out()).contains(warning).doesNotContain("rejected");
+        assertThat(statusWith("wrong").out()).contains("node 1 rejected the request: WRONGPASS");
+
+        asked.close();
+        asked = withPassword();
+        cluster.clientAddresses = List.of(addressOf(asked), addressOf(other), "");
+        assertThat(statusWith("secret").out()).contains("restart: ").doesNotContain("warning");
+    }
+
     @Test
     void status_nodesDown_namesWhatIsMissingAndExitsWith1() {
         cluster.down = Set.of(1, 2);
@@ -105,10 +150,10 @@ final class StatusCommandTest {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out())
-                .startsWith("4 of 6 partitions have no leader and take no appends\n")
+                .startsWith("4 of 6 partitions have no leader and reject appends\n")
                 .contains("\n   1 down  -  ")
                 .contains("\nno leader: partition 1, 2, 4, 5\n")
-                .contains("\nno majority of its nodes up: partition 0, 1, 2, 3, 4, 5\n")
+                .contains("\nno quorum: partition 0, 1, 2, 3, 4, 5\n")
                 .contains("\nleader keeps changing: partition 0 (1000000 times), 1 (1000000");
     }
 
@@ -120,9 +165,9 @@ final class StatusCommandTest {
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out())
-                .contains("  node 0, partition 3: 2 from sequence 18 on\n")
-                .contains("  node 0, partition 5: none, only its log differs\n")
-                .contains("--for-import` there writes them\n");
+                .contains("  node 0, partition 3: 2 starting at sequence 18\n")
+                .contains("  node 0, partition 5: no conflicting events, only the log differs\n")
+                .contains("--for-import` on that node\n");
         assertThat(status("--json").out())
                 .contains("\"firstSequence\" : 18", "\"conflictsByNode\"");
     }
@@ -134,7 +179,7 @@ final class StatusCommandTest {
         CommandRun run = status();
 
         assertThat(run.exitCode()).isZero();
-        assertThat(run.out()).contains("\nfewer than 3 copies: partition 0, 1, 2, 3, 4, 5\n");
+        assertThat(run.out()).contains("\nfewer than 3 replicas: partition 0, 1, 2, 3, 4, 5\n");
     }
 
     @Test
@@ -146,7 +191,7 @@ final class StatusCommandTest {
         assertThat(status().out().lines())
                 .startsWith(
                         "all 6 partitions have a leader",
-                        "6 of them are moved to other nodes: 150 of 594 entries are copied",
+                        "6 partitions are moving to other nodes: 150 of 594 log entries copied",
                         "");
     }
 
@@ -158,7 +203,7 @@ final class StatusCommandTest {
                 .contains(
                         "\n"
                                 + "node 1 has node.count = 5 and replication.factor = 3: partitions"
-                                + " move when all nodes have the same\n");
+                                + " move only when these settings match on all nodes\n");
     }
 
     @Test
@@ -166,7 +211,7 @@ final class StatusCommandTest {
         cluster.wantedNodes = List.of(5, 5, 5);
 
         assertThat(status().out())
-                .contains("\npartitions move when node 3, 4 is there, too\n")
+                .contains("\npartition moves are waiting for node 3, 4 to join\n")
                 .doesNotContain("node.count");
     }
 
@@ -187,7 +232,7 @@ final class StatusCommandTest {
         cluster.clocksAhead = List.of(0L, -90_500L, 0L);
 
         assertThat(status().out())
-                .contains("\nthe clock of node 1 is 90.5 seconds behind those of the others\n");
+                .contains("\nthe clock of node 1 is 90.5 seconds behind the other nodes\n");
     }
 
     @Test
@@ -199,7 +244,7 @@ final class StatusCommandTest {
         assertThat(run.out())
                 .contains(
                         "\n"
-                            + "node 1 cannot work with node 0: its segment.size_bytes is 1048576"
+                            + "node 1 is incompatible with node 0: its segment.size_bytes is 1048576"
                             + " and not 268435456\n");
         assertThat(run.exitCode()).isEqualTo(1);
     }
@@ -212,7 +257,7 @@ final class StatusCommandTest {
         cluster.wanted = List.of(0, 1);
 
         assertThat(status().out())
-                .contains("\nnode 2: holds nothing that is needed, and can be stopped\n");
+                .contains("\nnode 2: no longer needed, and can be stopped\n");
     }
 
     @Test
@@ -229,7 +274,7 @@ final class StatusCommandTest {
         CommandRun ended = run.get(10, TimeUnit.SECONDS);
         assertThat(ended.exitCode()).isZero();
         assertThat(ended.out())
-                .contains("6 of them are moved")
+                .contains("6 partitions are moving")
                 .endsWith(" -\n\nrestart: wait, node 1 does not answer at \n");
     }
 
@@ -266,7 +311,7 @@ final class StatusCommandTest {
                 .isEqualTo(
                         new CommandRun(
                                 1,
-                                "restart: interrupts, the server at %s is alone: node.count is 1\n"
+                                "restart: interrupts, the server at %s is not part of a cluster: node.count is 1\n"
                                         .formatted(addressOf(other)),
                                 ""));
     }
@@ -279,7 +324,7 @@ final class StatusCommandTest {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out())
-                .startsWith("the cluster cannot begin yet: it waits for node 1 and node 2\n");
+                .startsWith("the cluster has not formed yet: waiting for node 1 and node 2\n");
     }
 
     @Test
@@ -314,7 +359,7 @@ final class StatusCommandTest {
                 .isEqualTo(
                         new CommandRun(
                                 0,
-                                "the server at %s is alone: node.count is 1\n"
+                                "the server at %s is not part of a cluster: node.count is 1\n"
                                         .formatted(addressOf(asked)),
                                 ""));
     }

@@ -55,8 +55,8 @@ final class AcceptLossTest {
         CommandRun plan = run("repair", "--accept-loss");
         assertThat(plan.exitCode()).isEqualTo(1);
         assertThat(plan.out())
-                .startsWith("--yes would do this:\n")
-                .contains("given up: " + directory.resolve(SEGMENT + "data.evts") + ", offsets ")
+                .startsWith("repair plan (add --yes to apply it):\n")
+                .contains("discarded: " + directory.resolve(SEGMENT + "data.evts") + ", offsets ")
                 .contains("accepted as lost: ", "partition " + PARTITION + ", sequences ")
                 .contains("nothing else is lost\nnothing was changed\n");
         CommandRun repair = run("repair", "--accept-loss", "--yes");
@@ -64,7 +64,7 @@ final class AcceptLossTest {
         assertThat(repair.exitCode()).isZero();
         CommandRun verify = run("verify");
         assertThat(verify.exitCode()).isZero();
-        assertThat(verify.out()).contains("note: ", "lost, as was accepted: partition ");
+        assertThat(verify.out()).contains("note: ", "accepted data loss: partition ");
         assertThat(run("stats").exitCode()).isZero();
         assertThat(run("dump", "--partition", partition()).exitCode()).isZero();
         assertThat(run("repair", "--accept-loss").out()).startsWith("there is nothing to repair");

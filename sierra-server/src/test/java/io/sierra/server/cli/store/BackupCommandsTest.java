@@ -3,6 +3,7 @@ package io.sierra.server.cli.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandRun;
+import io.sierra.server.testing.RealServer;
 import io.sierra.storage.backup.LastBackup;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -40,11 +41,28 @@ final class BackupCommandsTest {
         CommandRun made = run("backup", "target", "--dir", "data");
         assertThat(made.exitCode()).isEqualTo(1);
         assertThat(LastBackup.of(home.resolve("data"))).isEmpty();
-        assertThat(made.err()).contains("damaged: " + filled.segment(0, last) + " at offset 64");
+        assertThat(made.err()).contains("corrupt: " + filled.segment(0, last) + " at offset 64");
         assertThat(run("backup", "--list", "target").out()).contains(", DAMAGED");
         CommandRun restored = run("restore", "target", "--dir", "drill");
         assertThat(restored.exitCode()).isEqualTo(1);
-        assertThat(restored.err()).contains("damaged: " + filled.segment(0, last));
+        assertThat(restored.err()).contains("corrupt: " + filled.segment(0, last));
+    }
+
+    @Test
+    void backup_intoTargetOfTheOtherMethod_namesTheCause() throws IOException {
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("live"))) {
+            String address = "127.0.0.1:" + server.address().getPort();
+            assertThat(run("backup", "files", "--dir", "live").exitCode()).isZero();
+            assertThat(run("backup", "events", "--address", address).exitCode()).isZero();
+
+            CommandRun mixed = run("backup", "files", "--address", address);
+            assertThat(mixed.exitCode()).isEqualTo(1);
+            assertThat(mixed.err()).contains("contains backups made with --dir: use a separate");
+            assertThat(run("backup", "events", "--dir", "live").err())
+                    .contains("contains backups made with --address: use a separate");
+            assertThat(run("backup", "events", "--dir", "data").err())
+                    .contains("contains backups of store ");
+        }
     }
 
     @Test
@@ -82,17 +100,17 @@ final class BackupCommandsTest {
     void wrongArguments_areNamed() {
         assertThat(run("backup").err()).contains("missing required parameter: 'TARGET'");
         assertThat(run("backup", "target", "--keep", "0").err())
-                .contains("--keep takes a number from 1 on");
+                .contains("--keep must be at least 1");
         assertThat(run("backup", "target", "--dir", "none").err())
-                .contains("none: there is no such directory");
+                .contains("none: no such directory");
         assertThat(run("restore", "target", "--dir", "data").err())
-                .contains("target: there is no such directory");
+                .contains("target: no such directory");
         CommandRun nowhere = run("restore", "target");
         assertThat(nowhere.exitCode()).isEqualTo(2);
-        assertThat(nowhere.err()).contains("--dir is missing");
+        assertThat(nowhere.err()).contains("--dir is required");
         assertThat(run("backup", "target", "--dir", "data").exitCode()).isZero();
         assertThat(run("restore", "target", "--dir", "data").err()).contains("data is not empty");
         assertThat(run("restore", "target", "--backup", "x", "--dir", "new").err())
-                .contains("holds no backup x");
+                .contains("does not contain backup x");
     }
 }

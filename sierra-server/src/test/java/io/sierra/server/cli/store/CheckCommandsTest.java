@@ -64,7 +64,7 @@ final class CheckCommandsTest {
 
         assertThat(verified.exitCode()).isEqualTo(1);
         assertThat(verified.out())
-                .contains("damaged: " + small.firstSegment() + " at offset ")
+                .contains("corrupt: " + small.firstSegment() + " at offset ")
                 .contains("  lost: partition ", " sequence 0 (1 event)")
                 .containsPattern("(?m)^1 FINDING: ");
     }
@@ -75,7 +75,7 @@ final class CheckCommandsTest {
 
         assertThat(run("verify").out())
                 .containsPattern(
-                        "(?m)^damaged: .*\\n  lost: partition .*\\n  lost: stream '.*' version");
+                        "(?m)^corrupt: .*\\n  lost: partition .*\\n  lost: stream '.*' version");
     }
 
     @Test
@@ -101,7 +101,7 @@ final class CheckCommandsTest {
 
         assertThat(verified.exitCode()).isEqualTo(3);
         assertThat(verified.err())
-                .isEqualTo("sierradb: " + none + ": there is no such directory\n");
+                .isEqualTo("sierradb: " + none + ": no such directory\n");
         assertThat(none).doesNotExist();
         assertThat(run("verify", "--fast").exitCode()).isEqualTo(2);
         assertThat(run("scrub", "--bytes-per-second", "0").exitCode()).isEqualTo(2);

@@ -242,8 +242,8 @@ final class DumpCommandTest extends FilledStoreTest {
         Files.writeString(home.resolve("letter"), "Dear Sir or Madam,\n".repeat(20));
 
         assertThat(run("letter").exitCode()).isEqualTo(1);
-        assertThat(run("letter").err()).contains("letter", "it is no segment file");
-        assertThat(run("nothing").err()).contains("nothing: there is no such file");
+        assertThat(run("letter").err()).contains("letter", "the file is not a segment");
+        assertThat(run("nothing").err()).contains("nothing: no such file");
     }
 
     @Test
@@ -273,7 +273,7 @@ final class DumpCommandTest extends FilledStoreTest {
         assertThat(ofType("damage", lines(1, "--partition", "" + partition))).hasSize(1);
         assertThat(run("--bucket", "" + bucket).out())
                 .contains("@%d DAMAGED up to %d: ".formatted(lost, next))
-                .contains("    its header tells: partition ");
+                .contains("    according to its header: partition ");
     }
 
     @Test
@@ -323,9 +323,9 @@ final class DumpCommandTest extends FilledStoreTest {
             delimiter = '|',
             textBlock =
                     """
-                    --json                          | name one of FILE, --bucket, --partition and --stream
-                    --bucket 0 --stream x           | name one of FILE, --bucket, --partition and --stream
-                    --segment 1 --partition 1       | --segment goes with --bucket
+                    --json                          | specify exactly one of FILE, --bucket, --partition and --stream
+                    --bucket 0 --stream x           | specify exactly one of FILE, --bucket, --partition and --stream
+                    --segment 1 --partition 1       | --segment requires --bucket
                     --partition-key x --partition 1 | --partition-key
                     --bucket 2                      | --bucket must be 0 to 1, not 2
                     --partition -1                  | --partition must be 0 to 3, not -1

@@ -154,6 +154,6 @@ final class DumpOfErasedEventsTest {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out()).isEmpty();
-        assertThat(run.err()).contains("is not the store of");
+        assertThat(run.err()).contains("does not belong to the store in");
     }
 }

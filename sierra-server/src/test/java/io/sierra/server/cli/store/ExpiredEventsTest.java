@@ -166,7 +166,7 @@ final class ExpiredEventsTest {
 
         assertThat(fileBytesOfFirstBucket()).isLessThan(before);
         assertThat(run("stats", "--dir", "data", "--top", "20"))
-                .contains("include what has expired", "stream-3")
+                .contains("include expired events", "stream-3")
                 .doesNotContain("stream-0", "stream-9", "?");
     }
 

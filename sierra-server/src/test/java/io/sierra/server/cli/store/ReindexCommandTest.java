@@ -77,7 +77,7 @@ final class ReindexCommandTest extends FilledStoreTest {
         CommandRun reindexed = runOnStore("reindex");
         assertThat(reindexed.exitCode()).isEqualTo(1);
         assertThat(reindexed.err())
-                .containsPattern("(?m)^partition \\d is out of service: .*0000000002/data.evts");
+                .containsPattern("(?m)^partition \\d is offline: .*0000000002/data.evts");
         assertThat(filled.segment(0, 2)).hasBinaryContent(damaged);
 
         FilledStore.flip(filled.segment(0, 2), 5_000);

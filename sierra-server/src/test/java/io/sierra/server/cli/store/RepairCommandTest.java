@@ -51,7 +51,7 @@ final class RepairCommandTest {
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.out())
                 .startsWith(
-                        "--yes would do this:\nrestored: " + small.firstSegment() + ", offsets ")
+                        "repair plan (add --yes to apply it):\nrestored: " + small.firstSegment() + ", offsets ")
                 .contains("/target/segments/00000/0000000000-", "nothing is lost\n")
                 .endsWith("nothing was changed\n");
         assertThat(Files.readAllBytes(small.firstSegment())).isEqualTo(damaged);
@@ -98,7 +98,7 @@ final class RepairCommandTest {
         CommandRun plan = run("repair", "--from", target);
         assertThat(plan.exitCode()).isEqualTo(1);
         assertThat(plan.out())
-                .startsWith("--yes would do this:\nrestored: " + meta + ", from ")
+                .startsWith("repair plan (add --yes to apply it):\nrestored: " + meta + ", from ")
                 .contains("restored: " + small.firstSegment(), "nothing is lost\n");
         assertThat(run("verify").exitCode()).isNotZero();
         CommandRun repair = run("repair", "--from", target, "--yes");
@@ -150,11 +150,11 @@ final class RepairCommandTest {
 
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.out())
-                .startsWith("nothing of this can be repaired:\n")
+                .startsWith("none of the following can be repaired:\n")
                 .contains("LOST: " + small.firstSegment() + " at offset ")
                 .contains("  lost: partition ", " sequence 0 (1 event)")
                 .containsOnlyOnce("LOST: ")
-                .contains("stay out of service", "sierradb dump");
+                .contains("stay offline", "sierradb dump");
     }
 
     @Test
@@ -171,6 +171,6 @@ final class RepairCommandTest {
     void directoryWithoutBackups_isRefused() {
         CommandRun repair = run("repair", "--from", small.directory().toString());
         assertThat(repair.exitCode()).isEqualTo(1);
-        assertThat(repair.err()).contains("holds no backups");
+        assertThat(repair.err()).contains("is not a backup target");
     }
 }

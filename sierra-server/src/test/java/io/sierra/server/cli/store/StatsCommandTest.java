@@ -98,8 +98,7 @@ final class StatsCommandTest extends FilledStoreTest {
                         CommandRun.of(home, "-d", filled.directory(), "--node-count", "3", "stats")
                                 .err())
                 .isEqualTo(
-                        "sierradb: --node-count before stats is ignored: it is a flag of the"
-                                + " server\n");
+                        "sierradb: ignoring --node-count before stats: this flag applies only to the server\n");
     }
 
     @Test
@@ -150,7 +149,7 @@ final class StatsCommandTest extends FilledStoreTest {
 
         assertThat(json().at("/partitions/2/damage").asText()).isEqualTo("rotten");
         assertThat(json().at("/partitions/0/damage").asText()).isEmpty();
-        assertThat(run().out()).containsOnlyOnce("out of service: rotten");
+        assertThat(run().out()).containsOnlyOnce("offline: rotten");
     }
 
     @Test
@@ -174,7 +173,7 @@ final class StatsCommandTest extends FilledStoreTest {
         assertThat(stats.at("/buckets/0/segments_without_index").toString()).isEqualTo("[2,4]");
         assertThat(sum(stats.at("/buckets"), "events")).isEqualTo(filled.events());
         assertThat(run().out())
-                .contains("streams of segments [2, 4] are not counted: they have no index");
+                .contains("the stream count excludes segments [2, 4], which have no index");
     }
 
     @Test

@@ -26,14 +26,14 @@ final class CredentialsTest {
                     .isThrownBy(
                             () -> new RespClient(new RemoteServer(address, Credentials.NONE, null)))
                     .withMessageStartingWith(
-                            "NOAUTH the server needs a password: set REDISCLI_AUTH");
+                            "NOAUTH the server requires a password: set REDISCLI_AUTH");
             assertThatExceptionOfType(CommandFailedException.class)
                     .isThrownBy(() ->
                             new ServerLink(
                                     new RemoteServer(address, Credentials.NONE, null),
                                     Duration.ZERO))
                     .withMessageStartingWith(
-                            address + " refuses: NOAUTH the server needs a password");
+                            address + " rejected the request: NOAUTH the server requires a password");
         }
     }
 

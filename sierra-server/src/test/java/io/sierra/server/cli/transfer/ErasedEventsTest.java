@@ -114,7 +114,7 @@ final class ErasedEventsTest {
         run("import", old);
         CommandRun leftOut = run("import", orders);
         assertThat(leftOut.out()).startsWith("0 events in ");
-        assertThat(leftOut.err()).contains("2 lines StreamErased", "--erase");
+        assertThat(leftOut.err()).contains("skipped 2 StreamErased lines", "--erase");
         assertThat(ask("ESCAN", STREAM, "-", "+")).contains("Ann0", "Ann1", "Ann2", "Ann3");
 
         for (int i = 0; i < 2; i++) {
@@ -154,8 +154,8 @@ final class ErasedEventsTest {
         assertThat(run.out()).contains("4 new, 0 already there, 0 failed, 1 erased");
         assertThat(run.err())
                 .contains(
-                        "2 lines StreamTrimmed and PrefixExpired were left out",
-                        "4 events have lower versions")
+                        "skipped 2 StreamTrimmed and PrefixExpired lines",
+                        "4 events received lower versions")
                 .doesNotContain("clients had appended");
         assertThat(ask("ESCAN", "größe", "-", "+"))
                 .contains("Ann6", "Ann7", "Ann8")
@@ -209,6 +209,6 @@ final class ErasedEventsTest {
         Path file = directory.resolve("bad.jsonl");
         Files.writeString(file, "{\"stream\":\"$erased\",\"name\":\"StreamErased\"}");
         assertThat(run("import", file, "--erase", "--skip-bad").err())
-                .contains("line 1: the payload does not tell what to erase");
+                .contains("line 1: the payload does not specify which events to erase");
     }
 }

@@ -25,26 +25,26 @@ final class EventLineReaderTest {
                     {"stream":1}                                    | stream must be a string
                     {"stream":""                                    | not JSON: Unexpected end
                     {"stream":"s","name":"n"} x                     | not JSON: Unrecognized token 'x'
-                    {"stream":"s","name":"n"} {}                    | something follows the object
+                    {"stream":"s","name":"n"} {}                    | unexpected text after the JSON object
                     {"stream":"","name":"n"}                        | stream id must be between 1 and 255
                     {"stream":"a\\u0000b","name":"n"}               | stream id cannot contain null
-                    {"stream":"\\ud800","name":"n"}                 | half a surrogate pair
+                    {"stream":"\\ud800","name":"n"}                 | a string contains an unpaired UTF-16 surrogate
                     {"stream":"s","name":"n","timestamp":-1}        | timestamp must be milliseconds
                     {"stream":"s","name":"n","timestamp":1.5}       | timestamp must be milliseconds
                     {"stream":"s","name":"n","timestamp":99999999999999999999} | timestamp must be
                     {"stream":"s","name":"n","event_id":"1-2-3-4-5"} | event_id must be a UUID
-                    {"stream":"s","name":"n","paylaod":{}}          | there is no field paylaod
+                    {"stream":"s","name":"n","paylaod":{}}          | unknown field paylaod
                     {"stream":"s","stream":"t"}                     | stream is given twice
                     {"payload":1,"payload_base64":""}               | payload_base64 is given twice
                     {"stream":"s","name":"n","payload_base64":"?"}  | payload_base64 is not base64
                     {"stream":"s","name":"n","payload":{"a":}}      | not JSON:
                     [{"stream":"s","name":"n"}]                     | a line must hold a JSON object, not an array
-                    {                                               | not JSON: Unexpected end of the line: an event takes one line
+                    {                                               | not JSON: Unexpected end of the line: each event must be on a single line
                     {"payload_base64":"AAA                          | not JSON: Unexpected end of the line
                     {"payload":"é😀",x                              | not JSON: Unexpected character ('x' (code 120)): was expecting double-quote to start field name, column 17
                     {"timestamp":{}}                                | timestamp must be a number or a string
-                    {"stream":"s","name":"n","timestamp":1700000000} | timestamp must be milliseconds since 1970, and 1700000000 can only be seconds; --timestamps s
-                    {"stream":"s","name":"n","timestamp":"1700000000.5"} | timestamp must be milliseconds since 1970, and 1700000000.5 can only be seconds
+                    {"stream":"s","name":"n","timestamp":1700000000} | timestamp must be milliseconds since 1970, but 1700000000 looks like seconds; specify the unit with --timestamps s
+                    {"stream":"s","name":"n","timestamp":"1700000000.5"} | timestamp must be milliseconds since 1970, but 1700000000.5 looks like seconds
                     {"stream":"s","name":"n","timestamp":1700000000000000} | timestamp must be between 1970 and 2262, not 1700000000000000 ms; --timestamps s
                     {"stream":"s","name":"n","timestamp":"2024-05-06T07:08:09"} | timestamp must have an offset, as in 2024-05-06T07:08:09Z
                     {"stream":"s","name":"n","timestamp":"2024-02-30T07:08:09Z"} | timestamp must be milliseconds since 1970 or a time like
@@ -89,7 +89,7 @@ final class EventLineReaderTest {
         assertThatExceptionOfType(BadLineException.class)
                 .isThrownBy(() -> read("{\"stream\":\"s\"}\r{\"stream\":\"s\"}\r"))
                 .withMessageStartingWith(
-                        "something follows the object: lines must end with LF, not with CR alone");
+                        "unexpected text after the JSON object: lines must end with LF, not with CR alone");
     }
 
     @ParameterizedTest

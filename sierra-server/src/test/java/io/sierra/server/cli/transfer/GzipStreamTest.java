@@ -65,11 +65,11 @@ final class GzipStreamTest {
     /** Offsets of the second member at which one byte is changed. */
     @ParameterizedTest
     @CsvSource({
-        "0, a gzip member should begin at offset",
-        "2, unknown method",
+        "0, expected a gzip member at offset",
+        "2, unknown compression method",
         "10, damaged",
-        "-8, its checksum does not fit",
-        "-1, its checksum does not fit"
+        "-8, checksum mismatch",
+        "-1, checksum mismatch"
     })
     void read_damagedSecondMember_isAnErrorWithItsOffset(int offset, String problem) {
         byte[] damaged = SECOND.clone();
@@ -80,10 +80,10 @@ final class GzipStreamTest {
 
     @Test
     void read_somethingAfterTheLastMember_isAnErrorWithItsOffset() {
-        assertFails(join(FIRST, new byte[] {'\n'}), "the file ends within it");
-        assertFails(join(FIRST, new byte[512]), "a gzip member should begin at offset");
+        assertFails(join(FIRST, new byte[] {'\n'}), "unexpected end of file");
+        assertFails(join(FIRST, new byte[512]), "expected a gzip member at offset");
         for (int length = 1; length < SECOND.length; length++) {
-            assertFails(join(FIRST, Arrays.copyOf(SECOND, length)), "the file ends within it");
+            assertFails(join(FIRST, Arrays.copyOf(SECOND, length)), "unexpected end of file");
         }
     }
 

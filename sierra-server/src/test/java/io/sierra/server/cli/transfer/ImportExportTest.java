@@ -208,7 +208,7 @@ final class ImportExportTest {
         CommandRun run = importFile(write(manyLines(3)), "--retry-seconds", "0");
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("does not take more events: MAILBOXFULL queue of bucket 0");
+        assertThat(run.err()).contains("was rejecting appends: MAILBOXFULL queue of bucket 0");
     }
 
     /** The events after a refused one are refused, too, for another reason. */
@@ -222,7 +222,7 @@ final class ImportExportTest {
                 importFile(write(line("a", 0), line("a", 1), line("a", 2)), "--retry-seconds", "0");
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("does not take more events: DBOPFAILED", "disk full");
+        assertThat(run.err()).contains("was rejecting appends: DBOPFAILED", "disk full");
     }
 
     @Test
@@ -273,7 +273,7 @@ final class ImportExportTest {
         CommandRun run = importFile(file);
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
-                .startsWith("sierradb: " + file + " is UTF-16, and import reads UTF-8");
+                .startsWith("sierradb: " + file + " is UTF-16, but import reads only UTF-8");
     }
 
     @Test
@@ -470,7 +470,7 @@ final class ImportExportTest {
 
     @ParameterizedTest
     @CsvSource({
-        "1714521600, it must be milliseconds since 1970\\, and 1714521600 can only be seconds",
+        "1714521600, the time must be milliseconds since 1970\\, but 1714521600 looks like seconds",
         "yesterday, it must be milliseconds since 1970 or a time like 2024-05-06T07:08:09Z",
         "2024-05-01T00:00, it must have an offset"
     })
@@ -486,7 +486,7 @@ final class ImportExportTest {
 
         CommandRun run = export("--stream", "größe", "-o", file.toString());
         assertThat(run.exitCode()).isZero();
-        assertThat(run.err()).startsWith("there is no stream 'größe'; if it was written with");
+        assertThat(run.err()).startsWith("stream 'größe' does not exist; if it was written with");
         assertThat(file).isEmptyFile();
     }
 
@@ -498,7 +498,7 @@ final class ImportExportTest {
         assertThat(run("import", new String[0], "@" + file).err())
                 .isEqualTo("sierradb: cannot read @%s\n".formatted(file));
         assertThat(export("--stream", "@pom.xml", "-o", "" + directory.resolve("out")).err())
-                .contains("there is no stream '@pom.xml'");
+                .contains("stream '@pom.xml' does not exist");
     }
 
     @Test
@@ -568,7 +568,7 @@ final class ImportExportTest {
 
         CommandRun run = export("--output", directory.resolve("out.jsonl").toString());
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).isEqualTo("sierradb: the server answered: " + server.refusal + "\n");
+        assertThat(run.err()).isEqualTo("sierradb: the server returned an error: " + server.refusal + "\n");
     }
 
     @Test

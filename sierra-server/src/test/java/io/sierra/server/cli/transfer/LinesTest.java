@@ -43,7 +43,7 @@ final class LinesTest {
         assertThat(text(requireNonNull(lines.next()))).isEqualTo("a");
         assertThatExceptionOfType(BadLineException.class)
                 .isThrownBy(lines::next)
-                .withMessageStartingWith("the line is longer than 100,000 bytes");
+                .withMessageStartingWith("the line exceeds the memory limit of 100,000 bytes");
         assertThat(lines.lineNumber()).isEqualTo(2);
         assertThat(text(requireNonNull(lines.next()))).isEqualTo("b");
         assertThat(lines.lineNumber()).isEqualTo(3);

@@ -117,7 +117,7 @@ final class OldPositionsTest {
         for (int i = 0; i < 2; i++) {
             CommandRun run = run("import", "--erase");
             assertThat(run.exitCode()).as(run.err()).isZero();
-            assertThat(run.err()).contains("positions are set in " + PROCESSOR);
+            assertThat(run.err()).contains("imported the consumer checkpoints in " + PROCESSOR);
         }
         String moved = states(PROCESSOR).getLast();
         assertThat(moved.lines())
@@ -148,7 +148,7 @@ final class OldPositionsTest {
         append(PROCESSOR, "ProcessorChanged", "used");
         CommandRun again = run("import");
         assertThat(again.exitCode()).as(again.err()).isZero();
-        assertThat(again.err()).contains(PROCESSOR + " has positions here and keeps them");
+        assertThat(again.err()).contains(PROCESSOR + " already has checkpoints in this store, which are kept");
         assertThat(states(PROCESSOR)).endsWith("used");
     }
 

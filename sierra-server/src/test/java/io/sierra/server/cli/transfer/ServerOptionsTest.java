@@ -88,7 +88,7 @@ final class ServerOptionsTest {
         runWell("export", "-o", home.resolve("out.jsonl").toString());
         assertThat(home.resolve("out.jsonl")).content().hasLineCount(3);
         assertThat(runWell("backup", home.resolve("target").toString())).contains(": 3 events in");
-        assertThat(runWell("cluster", "status")).contains("is alone");
+        assertThat(runWell("cluster", "status")).contains("is not part of a cluster");
     }
 
     private static String whyNot(String... options) {

@@ -1,0 +1,77 @@
+package io.sierra.server.cli.store;
+
+import io.sierra.cluster.membership.Identity;
+import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.storage.Features;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.check.StoreFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Explains why backups with {@code --dir} and with {@code --address} cannot share a target. The two
+ * methods use different store IDs, so the target itself would only report another store.
+ */
+final class BackupMethods {
+    private BackupMethods() {}
+
+    /** Rejects a backup with {@code --dir} if the target has this store's network backups. */
+    static void checkForFiles(Path target, StoreFiles store) {
+        UUID own = store.meta().storeId();
+        Optional<UUID> found = storeIn(target).map(MetaFile::storeId);
+        if (found.isEmpty() || found.get().equals(own)) {
+            return;
+        }
+        if (found.get().equals(otherMethodsId(own))
+                || found.equals(clusterStoreId(store).map(BackupMethods::otherMethodsId))) {
+            throw mixed(target, "--dir", "--address");
+        }
+    }
+
+    /** Rejects a backup with {@code --address} if the target has backups of a data directory. */
+    static void checkForEvents(Path target, UUID own) {
+        MetaFile found = storeIn(target).orElse(null);
+        if (found == null || found.storeId().equals(own)) {
+            return;
+        }
+        // Only the files of a cluster node have this feature.
+        if (found.storeId().equals(otherMethodsId(own))
+                || found.features().contains(Features.REPLICAS)) {
+            throw mixed(target, "--address", "--dir");
+        }
+    }
+
+    private static UUID otherMethodsId(UUID storeId) {
+        return MetaFile.storeIdOfEvents(storeId); // the mapping is its own inverse
+    }
+
+    private static Optional<MetaFile> storeIn(Path target) {
+        try (BackupTarget backups = BackupTarget.open(target)) {
+            return backups.contents().readable().stream().findFirst().map(BackupManifest::store);
+        } catch (IOException _) {
+            return Optional.empty(); // a new target, or a problem that the backup reports
+        }
+    }
+
+    private static Optional<UUID> clusterStoreId(StoreFiles store) {
+        try {
+            return Optional.ofNullable(Identity.read(store.device()).clusterId())
+                    .map(MetaFile::storeIdOfCluster);
+        } catch (IOException _) {
+            return Optional.empty(); // not a node of a cluster
+        }
+    }
+
+    /** A store restored from a network backup keeps that backup's ID, and looks the same here. */
+    private static CommandFailedException mixed(Path target, String used, String other) {
+        return new CommandFailedException(
+                ("cannot add a backup with %s to %s, which contains backups made with %s: use a"
+                                + " separate target for each method (a store that was restored from"
+                                + " an --address backup also needs a new target)")
+                        .formatted(used, target, other));
+    }
+}
