@@ -2,7 +2,7 @@ package io.sierra.server.cli.cluster;
 
 import io.sierra.server.cli.transfer.Credentials;
 import io.sierra.server.cli.transfer.RemoteServer;
-import io.sierra.server.cli.transfer.RespValue;
+import io.sierra.client.resp.RespValue;
 import io.sierra.server.cli.transfer.ServerInfo;
 import java.io.IOException;
 import java.time.Duration;

@@ -36,7 +36,7 @@ final class ReindexCommandTest extends FilledStoreTest {
 
         CommandRun reindexed = runOnStore("reindex");
         assertThat(reindexed.exitCode()).as(reindexed.err()).isZero();
-        assertThat(reindexed.out()).containsPattern("^indexes of \\d+ segments in ");
+        assertThat(reindexed.out()).containsPattern("^rebuilt the indexes of \\d+ segments in ");
         assertIndexesAreWhole();
     }
 

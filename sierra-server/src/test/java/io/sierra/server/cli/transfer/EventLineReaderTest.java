@@ -45,7 +45,7 @@ final class EventLineReaderTest {
                     {"timestamp":{}}                                | timestamp must be a number or a string
                     {"stream":"s","name":"n","timestamp":1700000000} | timestamp must be milliseconds since 1970, but 1700000000 looks like seconds; specify the unit with --timestamps s
                     {"stream":"s","name":"n","timestamp":"1700000000.5"} | timestamp must be milliseconds since 1970, but 1700000000.5 looks like seconds
-                    {"stream":"s","name":"n","timestamp":1700000000000000} | timestamp must be between 1970 and 2262, not 1700000000000000 ms; --timestamps s
+                    {"stream":"s","name":"n","timestamp":1700000000000000} | timestamp must be between 1970 and 2262, not 1700000000000000 ms; specify the unit with --timestamps s
                     {"stream":"s","name":"n","timestamp":"2024-05-06T07:08:09"} | timestamp must have an offset, as in 2024-05-06T07:08:09Z
                     {"stream":"s","name":"n","timestamp":"2024-02-30T07:08:09Z"} | timestamp must be milliseconds since 1970 or a time like
                     {"stream":"s","name":"n","timestamp":"1969-12-31T23:59:59Z"} | timestamp must be between 1970 and 2262

@@ -67,7 +67,7 @@ final class GzipStreamTest {
     @CsvSource({
         "0, expected a gzip member at offset",
         "2, unknown compression method",
-        "10, damaged",
+        "10, corrupt",
         "-8, checksum mismatch",
         "-1, checksum mismatch"
     })
