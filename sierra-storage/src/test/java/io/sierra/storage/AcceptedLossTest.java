@@ -613,7 +613,9 @@ final class AcceptedLossTest {
         RepairPlan plan = repair(disk.disk());
 
         List<String> lines = new RepairReport(StoreFiles.open(disk.disk()), plan).lines();
-        assertThat(lines).contains("nothing else is lost").noneMatch(l -> l.contains("are unknown"));
+        assertThat(lines)
+                .contains("nothing else is lost")
+                .noneMatch(l -> l.contains("are unknown"));
         for (StoredEvent event : lost) {
             assertThat(lines)
                     .contains(

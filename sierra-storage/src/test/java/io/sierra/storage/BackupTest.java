@@ -522,7 +522,8 @@ final class BackupTest {
                         .getBytes(StandardCharsets.UTF_8));
 
         assertThatThrownBy(() -> manifest(id))
-                .hasMessageContaining("has format version 1, but this release reads only versions 2");
+                .hasMessageContaining(
+                        "has format version 1, but this release reads only versions 2");
     }
 
     @ParameterizedTest
@@ -539,7 +540,8 @@ final class BackupTest {
     void targetOfAnotherStore_isRefused() throws IOException {
         backUp();
         assertThatThrownBy(() -> BackupTarget.openOrCreate(target, new UUID(1, 2)))
-                .hasMessageContainingAll("contains backups of store " + storeId(), "use a separate target");
+                .hasMessageContainingAll(
+                        "contains backups of store " + storeId(), "use a separate target");
         assertThatThrownBy(() -> BackupTarget.openOrCreate(disk.disk(), storeId()))
                 .isInstanceOf(IOException.class);
     }

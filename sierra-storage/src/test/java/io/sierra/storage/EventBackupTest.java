@@ -280,6 +280,7 @@ final class EventBackupTest {
         append(3);
         assertThatThrownBy(this::backUp).hasMessageContaining("use a new target");
         append(6);
-        assertThatThrownBy(this::backUp).hasMessageContaining("differs from the last backup: use a new");
+        assertThatThrownBy(this::backUp)
+                .hasMessageContaining("differs from the last backup: use a new");
     }
 }

@@ -106,7 +106,8 @@ final class KilledRepairTest {
         try (EventStore store = EventStore.open(found.crash(new Random(1)), options)) {
             assertThat(payloads(store, 1, 0)).hasSize(others);
             if (store.bucket(0).damageOf(0) != null) {
-                assertThat(store.bucket(0).damageOf(0)).contains("run the same repair command again");
+                assertThat(store.bucket(0).damageOf(0))
+                        .contains("run the same repair command again");
                 return false;
             }
             for (int from = 0; from < LOST + 2; from++) {

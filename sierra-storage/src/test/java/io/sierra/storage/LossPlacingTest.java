@@ -158,7 +158,10 @@ final class LossPlacingTest {
         for (String stream : streams) {
             String lost = "  lost: stream '%s' version 1".formatted(stream);
             boolean isForgotten =
-                    report.contains(lost + ", which new events may reuse: there is no space to record the lost versions");
+                    report.contains(
+                            lost
+                                    + ", which new events may reuse: there is no space to record"
+                                    + " the lost versions");
             assertThat(isForgotten || report.contains(lost)).isTrue();
             assertThat(versionGivenTo(0, stream)).isEqualTo(isForgotten ? 1 : 2);
             forgotten += isForgotten ? 1 : 0;

@@ -381,7 +381,8 @@ final class RepairTest {
 
         assertThat(plan.segments()).isEmpty();
         assertThat(plan.lost()).isNotEmpty();
-        assertThat(plan.problems()).anyMatch(p -> p.contains("its end does not match the start of the next segment"));
+        assertThat(plan.problems())
+                .anyMatch(p -> p.contains("its end does not match the start of the next segment"));
     }
 
     /** Backs up a copy of the store whose owner has accepted the same loss. */
@@ -503,7 +504,8 @@ final class RepairTest {
 
         assertThat(plan.segments()).isEmpty();
         assertThat(plan.lost()).isNotEmpty();
-        assertThat(plan.problems()).anyMatch(p -> p.contains("contain different logs after offset"));
+        assertThat(plan.problems())
+                .anyMatch(p -> p.contains("contain different logs after offset"));
     }
 
     @Test
@@ -522,7 +524,9 @@ final class RepairTest {
         RepairPlan plan = plan(disk.disk());
 
         assertThat(plan.segments()).isEmpty();
-        assertThat(plan.problems()).anyMatch(p -> p.contains("its start does not match the end of the previous segment"));
+        assertThat(plan.problems())
+                .anyMatch(p ->
+                        p.contains("its start does not match the end of the previous segment"));
     }
 
     @ParameterizedTest
@@ -551,8 +555,7 @@ final class RepairTest {
 
         assertThat(plan.lost()).isEmpty();
         assertThat(linesOf(plan))
-                .anyMatch(
-                        line -> line.startsWith("  data loss accepted before the backup: part"))
+                .anyMatch(line -> line.startsWith("  data loss accepted before the backup: part"))
                 .contains("nothing else is lost")
                 .doesNotContain("nothing is lost");
         Heard heard = Heard.ofVerify(disk.disk());
@@ -596,7 +599,8 @@ final class RepairTest {
 
         assertThat(plan.segments()).isEmpty();
         assertThat(plan.lost()).isNotEmpty();
-        assertThat(plan.problems()).anyMatch(p -> p.contains("its log differs from the store's log"));
+        assertThat(plan.problems())
+                .anyMatch(p -> p.contains("its log differs from the store's log"));
     }
 
     /** Copies the store, then appends three events, backs up and closes; returns the copy. */

@@ -83,7 +83,8 @@ class SierraContainerTest {
 
         assertThat(new String(run.getInputStream().readAllBytes(), UTF_8))
                 .endsWith(
-                        "sierradb: the server needs at least 448 MB of memory, but only 64 MB are available\n");
+                        "sierradb: the server needs at least 448 MB of memory, but only 64 MB are"
+                                + " available\n");
         assertThat(run.waitFor()).isEqualTo(78);
     }
 

@@ -53,7 +53,8 @@ final class AdminPort {
                         e);
             }
             LOG.warn(
-                    "/metrics and /health are unavailable: cannot listen on {} ({}); set network.admin_address to another address, or to \"off\"",
+                    "/metrics and /health are unavailable: cannot listen on {} ({}); set"
+                            + " network.admin_address to another address, or to \"off\"",
                     address,
                     e.getMessage());
             return null;

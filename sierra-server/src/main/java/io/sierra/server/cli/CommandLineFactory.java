@@ -75,7 +75,8 @@ final class CommandLineFactory {
             if (own == null || !PASSED_ON.contains(name)) {
                 command.getErr()
                         .printf(
-                                "sierradb: ignoring %s before %s: this flag applies only to the server%n",
+                                "sierradb: ignoring %s before %s: this flag applies only to the"
+                                        + " server%n",
                                 name, command.getCommandName());
             } else if (!command.getParseResult().hasMatchedOption(own)) {
                 String value = flag.getValue();

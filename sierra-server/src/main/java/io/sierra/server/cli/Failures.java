@@ -33,9 +33,10 @@ final class Failures {
                     case SettingsException settings -> String.valueOf(settings.getMessage());
                     case CommandFailedException failed -> String.valueOf(failed.getMessage());
                     case AccessDeniedException denied ->
-                            "permission denied: " + denied.getFile() + "; run the command as the user that runs the server";
-                    case NoSuchFileException missing ->
-                            missing.getFile() + ": no such file";
+                            "permission denied: "
+                                    + denied.getFile()
+                                    + "; run the command as the user that runs the server";
+                    case NoSuchFileException missing -> missing.getFile() + ": no such file";
                     case FileSystemException system -> String.valueOf(system.getMessage());
                     case UnreachableException away -> String.valueOf(away.getMessage());
                     case WrongSettingException setting -> String.valueOf(setting.getMessage());

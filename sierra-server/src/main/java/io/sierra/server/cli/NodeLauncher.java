@@ -114,7 +114,8 @@ final class NodeLauncher implements ServerLauncher {
         HeapLimit heap = HeapLimit.ofThisProcess();
         if (frontEnd.memoryBytes() < wanted.memoryBytes()) {
             LOG.info(
-                    "reduced limits.memory_bytes to {} from {} to fit the heap (SIERRA_HEAP) of {} bytes",
+                    "reduced limits.memory_bytes to {} from {} to fit the heap (SIERRA_HEAP) of {}"
+                            + " bytes",
                     frontEnd.memoryBytes(),
                     wanted.memoryBytes(),
                     heap.bytes());
@@ -171,7 +172,8 @@ final class NodeLauncher implements ServerLauncher {
                                     || segment.sizeBytes() == layout.segmentSizeBytes());
             if (fits) {
                 LOG.info(
-                        "this empty node adopts the cluster's settings partition.count = {} and segment.size_bytes = {}",
+                        "this empty node adopts the cluster's settings partition.count = {} and"
+                                + " segment.size_bytes = {}",
                         layout.partitionCount(),
                         layout.segmentSizeBytes());
             }
@@ -203,7 +205,10 @@ final class NodeLauncher implements ServerLauncher {
                             options.withCluster(clusterOptions(settings, cluster)), cluster);
         } catch (IOException e) {
             throw new CommandFailedException(
-                    "cannot open the data directory " + settings.directory() + ": " + Failures.reasonOf(e),
+                    "cannot open the data directory "
+                            + settings.directory()
+                            + ": "
+                            + Failures.reasonOf(e),
                     e);
         }
     }

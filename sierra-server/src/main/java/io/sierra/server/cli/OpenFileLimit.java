@@ -73,7 +73,7 @@ record OpenFileLimit(long files) {
     }
 
     private String tooFew(long needed) {
-        return "the open file limit is %d, but the server needs at least %d: raise the limit (ulimit -n)"
+        return "the limit of open files is %d, but the server needs at least %d: raise the limit (ulimit -n)"
                 .formatted(files, needed);
     }
 }

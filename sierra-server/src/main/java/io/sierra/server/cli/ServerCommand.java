@@ -74,7 +74,8 @@ final class ServerCommand {
                             sync.intervalMillis());
             case OS ->
                     LOG.warn(
-                            "SYNC POLICY IS os: A CRASH OF THE MACHINE CAN LOSE ANY NUMBER OF ACKNOWLEDGED EVENTS; sync.policy = \"always\" is safe");
+                            "SYNC POLICY IS os: A CRASH OF THE MACHINE CAN LOSE ANY NUMBER OF"
+                                    + " ACKNOWLEDGED EVENTS; sync.policy = \"always\" is safe");
         }
     }
 

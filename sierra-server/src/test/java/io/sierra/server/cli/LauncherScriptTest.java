@@ -226,7 +226,8 @@ final class LauncherScriptTest {
                         new Run(
                                 1,
                                 "",
-                                "sierradb: the bundled Java requires Linux with glibc on vax; on this system, use the archive without Java\n"));
+                                "sierradb: the bundled Java requires Linux with glibc on vax; on"
+                                        + " this system, use the archive without Java\n"));
     }
 
     /** The first start makes the archive in the background. */

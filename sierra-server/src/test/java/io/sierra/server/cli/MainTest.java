@@ -33,7 +33,9 @@ final class MainTest {
     void localeWithoutUtf8_nameThatCannotBeRead_isRefused() throws Exception {
         String umlaut = "$(printf '\\303\\274')"; // ü, whatever the locale of this process is
         assertThat(run("", "export --stream " + umlaut))
-                .startsWith("sierradb: cannot decode argument 3, because this locale uses the encoding ")
+                .startsWith(
+                        "sierradb: cannot decode argument 3, because this locale uses the encoding"
+                                + " ")
                 .endsWith("set LC_ALL=C.UTF-8\n");
     }
 

@@ -14,7 +14,8 @@ final class NameEncodingTest {
     void problem_nameThatCannotBeRead_saysWhichAndWhatToDo() {
         assertThat(problem(ASCII, Map.of(), "/", "export", "--stream", GARBLED))
                 .isEqualTo(
-                        "cannot decode argument 3, because this locale uses the encoding ANSI_X3.4-1968: set LC_ALL=C.UTF-8");
+                        "cannot decode argument 3, because this locale uses the encoding"
+                                + " ANSI_X3.4-1968: set LC_ALL=C.UTF-8");
         assertThat(problem(ASCII, Map.of("SIERRA_DIR", GARBLED), "/"))
                 .startsWith("cannot decode variable SIERRA_DIR");
         assertThat(problem(ASCII, Map.of(), "/" + GARBLED))

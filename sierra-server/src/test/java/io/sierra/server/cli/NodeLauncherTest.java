@@ -174,7 +174,8 @@ final class NodeLauncherTest {
         Path file = Files.writeString(directory.resolve("file"), "x");
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> launchIn(file))
-                .withMessage("cannot open the data directory %s: %s is not a directory", file, file);
+                .withMessage(
+                        "cannot open the data directory %s: %s is not a directory", file, file);
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> launchIn(file.resolve("x")))
                 .withMessageStartingWith("cannot open the data directory " + file + "/x: ")
@@ -187,8 +188,8 @@ final class NodeLauncherTest {
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> launchIn(Path.of("/proc/x")))
                 .withMessage(
-                        "cannot open the data directory /proc/x: /proc/x does not exist and cannot be"
-                                + " created");
+                        "cannot open the data directory /proc/x: /proc/x does not exist and cannot"
+                                + " be created");
     }
 
     @Test

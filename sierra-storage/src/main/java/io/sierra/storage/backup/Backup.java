@@ -267,8 +267,7 @@ public final class Backup {
             store.damageNotes(bucketId)
                     .forEach((partitionId, damage) ->
                             listener.damaged(
-                                    "partition %d is offline: %s"
-                                            .formatted(partitionId, damage)));
+                                    "partition %d is offline: %s".formatted(partitionId, damage)));
         }
     }
 

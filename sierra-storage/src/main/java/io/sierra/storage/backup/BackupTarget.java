@@ -135,7 +135,8 @@ public final class BackupTarget implements AutoCloseable {
         if (device.exists(STORE_ID)) return;
         if (device.exists("meta.json") || device.exists("buckets")) {
             throw new IOException(
-                    device.describe("") + " is a data directory: use a separate directory for backups");
+                    device.describe("")
+                            + " is a data directory: use a separate directory for backups");
         }
         for (String name : device.list("")) {
             if (!NAMES_WITHOUT_STORE_ID.contains(name)) {

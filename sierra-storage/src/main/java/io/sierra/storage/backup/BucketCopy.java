@@ -472,7 +472,9 @@ final class BucketCopy implements AutoCloseable {
                 SegmentCopier.verify(
                         target.device(), path, segment, target.device().describe(path), fileOffset);
         if (!problems.isEmpty()) {
-            throw new IOException("the data read back from the backup target differs from the data written: " + problems);
+            throw new IOException(
+                    "the data read back from the backup target differs from the data written: "
+                            + problems);
         }
         LogEnd end = LogEnd.of(fileOffset, positions.values());
         String name =

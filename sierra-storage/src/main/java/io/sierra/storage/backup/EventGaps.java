@@ -112,6 +112,7 @@ final class EventGaps implements EventBackup.Receiver {
     private IOException missing(long sequence) {
         return new IOException(
                 "partition %d lacks event %d: a store with an accepted data loss can only"
-                                .formatted(partitionId, sequence) + " be backed up from its files, with --dir");
+                                .formatted(partitionId, sequence)
+                        + " be backed up from its files, with --dir");
     }
 }

@@ -43,7 +43,8 @@ final class LaterExpiries {
     private static final int BATCH_SIZE = 1_000;
 
     private static final String NOT_ERASED =
-            "; WARNING: a later erasure did not cover the trimmed events; repeat EERASE if you meant to erase the whole stream";
+            "; WARNING: a later erasure did not cover the trimmed events; repeat EERASE if you"
+                    + " meant to erase the whole stream";
 
     /**
      * A tombstone in a later backup.

@@ -73,7 +73,10 @@ public final class Restore {
                 for (Path entry : entries) {
                     if (!NO_DATA.contains(String.valueOf(entry.getFileName()))) {
                         throw new IOException(
-                                directory + " is not empty: specify an empty or new directory, or delete the files that an interrupted restore left there");
+                                directory
+                                        + " is not empty: specify an empty or new directory, or"
+                                        + " delete the files that an interrupted restore left"
+                                        + " there");
                     }
                 }
             }

@@ -38,7 +38,8 @@ record TrimLimit(long beforeVersion, String reason) {
         TrimLimit limit =
                 new TrimLimit(
                         head,
-                        "the backup ends at version %d, so the trim would remove all events of the stream".formatted(head));
+                        "the backup ends at version %d, so the trim would remove all events of the stream"
+                                .formatted(head));
         if (!kinds.isEmpty()) {
             limit =
                     limit.atMost(
@@ -47,7 +48,10 @@ record TrimLimit(long beforeVersion, String reason) {
         }
         if (SnapshotStreams.baseOf(stream.id()) != null) {
             for (Covering best : bestByKind(stream, stream.id(), reader).values()) {
-                limit = limit.atMost(best.version, "the trim would remove the newest snapshot of its kind");
+                limit =
+                        limit.atMost(
+                                best.version,
+                                "the trim would remove the newest snapshot of its kind");
             }
         }
         return limit;

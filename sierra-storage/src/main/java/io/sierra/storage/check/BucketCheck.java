@@ -183,7 +183,9 @@ final class BucketCheck implements LogWalk.Listener {
             case NOT_BEGUN -> {
                 if (!running) {
                     listener.noted(
-                            file + " is an unused segment left by a crash; the server removes it at the next startup");
+                            file
+                                    + " is an unused segment left by a crash; the server removes it"
+                                    + " at the next startup");
                 }
             }
         }
@@ -208,7 +210,9 @@ final class BucketCheck implements LogWalk.Listener {
     private String stateOf(SegmentFile missing) {
         String state = missing.lengthBytes() > 0 ? " has lost its beginning" : " is missing";
         return missing.id().segmentNumber() == lastSegment
-                ? state + ": the index of the previous segment shows that this segment existed, but its contents are unknown"
+                ? state
+                        + ": the index of the previous segment shows that this segment existed, but"
+                        + " its contents are unknown"
                 : state;
     }
 
@@ -332,7 +336,8 @@ final class BucketCheck implements LogWalk.Listener {
                         && partitionId < files.meta().partitionCount()
                         && partitionId % files.meta().bucketCount() == bucketId;
         if (!isOfBucket) {
-            logs.onProblem(frame, "partition %d does not belong to this bucket".formatted(partitionId));
+            logs.onProblem(
+                    frame, "partition %d does not belong to this bucket".formatted(partitionId));
         }
         return isOfBucket;
     }

@@ -262,7 +262,10 @@ final class IndexComparison implements AutoCloseable {
                                 "the index in %s has not been written yet%s"
                                         .formatted(
                                                 files.describe(directory),
-                                                running ? "" : "; the server writes it at the next startup")));
+                                                running
+                                                        ? ""
+                                                        : "; the server writes it at the next"
+                                                                + " startup")));
     }
 
     /** Versions of each stream, over all segments. */

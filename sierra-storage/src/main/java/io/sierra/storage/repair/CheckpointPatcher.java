@@ -86,7 +86,10 @@ final class CheckpointPatcher implements LogWalk.Listener {
                             positions,
                             frame.carriedBytes(),
                             (int) frame.lengthBytes());
-            String source = "the log (checkpoint frame rewritten to clear the offline state of partitions " + repaired + ")";
+            String source =
+                    "the log (checkpoint frame rewritten to clear the offline state of partitions "
+                            + repaired
+                            + ")";
             patches.put(
                     frame.segment(),
                     Patch.of(bytes, frame.fileOffset(), new Patch.Source.Copy(source)));

@@ -88,7 +88,9 @@ final class LossAcceptance implements LogWalk.Listener {
                     < 0) { // a replica's checkpoint did not name partitions without a confirmed
                 // entry
                 problems.accept(
-                        "cannot accept the loss: not enough space in the segment for the checkpoint frame of " + view.describe(head.segment.file.id().dataFile()));
+                        "cannot accept the loss: not enough space in the segment for the checkpoint"
+                                + " frame of "
+                                + view.describe(head.segment.file.id().dataFile()));
                 head.segment.holes.remove(head);
             }
         }
@@ -145,7 +147,9 @@ final class LossAcceptance implements LogWalk.Listener {
         } else if (!place(
                 lostAfter(last, next.lastLogIndex(), next.nextSequence(), next.digest()),
                 holesOf(gap.causes()))) {
-            problems.accept("cannot accept the loss, because no corrupt range explains the gap: " + gap.misfit());
+            problems.accept(
+                    "cannot accept the loss, because no corrupt range explains the gap: "
+                            + gap.misfit());
         }
     }
 

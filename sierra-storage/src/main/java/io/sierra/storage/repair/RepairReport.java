@@ -111,8 +111,7 @@ public final class RepairReport {
             bytes.givenUpBefore()
                     .forEach(loss ->
                             lines.add(
-                                    "  data loss accepted before the backup: %s"
-                                            .formatted(loss)));
+                                    "  data loss accepted before the backup: %s".formatted(loss)));
         }
         if (!backInService.isEmpty()) {
             lines.add("back online: partitions " + backInService);
@@ -146,7 +145,10 @@ public final class RepairReport {
             lines.add(isAnythingGivenUp ? "nothing else is lost" : "nothing is lost");
         } else {
             lines.add(
-                    "the data marked LOST is not in any of the given backups, so its partitions stay offline for reads and appends; 'sierradb dump' prints their remaining events; --accept-loss discards the lost data and brings the partitions back online");
+                    "the data marked LOST is not in any of the given backups, so its partitions"
+                        + " stay offline for reads and appends; 'sierradb dump' prints their"
+                        + " remaining events; --accept-loss discards the lost data and brings the"
+                        + " partitions back online");
         }
         return lines;
     }

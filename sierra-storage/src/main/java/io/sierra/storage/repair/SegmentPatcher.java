@@ -175,7 +175,10 @@ final class SegmentPatcher {
                         target.walk(copy, id),
                         copy.lengthBytes(),
                         end);
-        require(both.agrees(contents.erasedNanos != 0), copy, "is not used: its log differs from the store's log");
+        require(
+                both.agrees(contents.erasedNanos != 0),
+                copy,
+                "is not used: its log differs from the store's log");
         List<Patch> restOfRuns = both.restOfRuns(target.walk(copy, id), nextCheckpoint(segment));
         if (restOfRuns == null) {
             return List.of();
@@ -217,7 +220,8 @@ final class SegmentPatcher {
                         || contents.erasedNanos == erasedNanosOf(segment)
                         || isOfOwnPast(copy),
                 copy,
-                "is not used: it lacks expired events whose tombstones may be missing from this store");
+                "is not used: it lacks expired events whose tombstones may be missing from this"
+                        + " store");
         return contents;
     }
 
@@ -421,7 +425,8 @@ final class SegmentPatcher {
             require(
                     !mayBeRewritten(segment) || contents.erasedNanos == erasedNanosOf(segment),
                     copy,
-                    "is not used: it was compacted differently and cannot replace the whole segment");
+                    "is not used: it was compacted differently and cannot replace the whole"
+                            + " segment");
             require(
                     !isLostNewest(segment) || contents.beginsAt(before),
                     copy,

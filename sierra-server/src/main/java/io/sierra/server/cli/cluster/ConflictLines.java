@@ -14,7 +14,9 @@ final class ConflictLines {
         if (answers.stream().allMatch(answer -> answer.conflicts().isEmpty())) {
             return;
         }
-        out.printf("%nevents that conflict with the other nodes, because a disk was rolled back to an older state:%n");
+        out.printf(
+                "%nevents that conflict with the other nodes, because a disk was rolled back to an"
+                        + " older state:%n");
         for (ClusterStatus answer : answers) {
             for (Conflict conflict : answer.conflicts()) {
                 long events = conflict.endSequence() - conflict.firstSequence();
@@ -27,6 +29,8 @@ final class ConflictLines {
                                 : events + " starting at sequence " + conflict.firstSequence());
             }
         }
-        out.println("to export these events, run `sierradb dump --partition N --from SEQUENCE --for-import` on that node");
+        out.println(
+                "to export these events, run `sierradb dump --partition N --from SEQUENCE"
+                        + " --for-import` on that node");
     }
 }

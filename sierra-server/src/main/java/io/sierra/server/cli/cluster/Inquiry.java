@@ -1,9 +1,9 @@
 package io.sierra.server.cli.cluster;
 
+import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.server.cli.transfer.RemoteServer;
-import io.sierra.client.resp.RespValue;
 import io.sierra.server.cli.transfer.ServerInfo;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.info.ClusterInfo;

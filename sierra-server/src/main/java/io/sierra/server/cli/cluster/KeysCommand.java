@@ -34,14 +34,19 @@ final class KeysCommand extends ToolCommand {
         Path target = requireNonNull(file);
         if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
             throw new CommandFailedException(
-                    target + " already exists and was not overwritten: nodes with the old keys would reject nodes with new keys");
+                    target
+                            + " already exists and was not overwritten: nodes with the old keys"
+                            + " would reject nodes with new keys");
         }
         Path directory = target.toAbsolutePath().getParent();
         if (directory != null && !Files.isDirectory(directory)) {
             throw new CommandFailedException("directory " + directory + " does not exist");
         }
         ClusterKeys.create(target);
-        out().printf("created %s: copy this file to all nodes and set cluster.keys to its path%n", target);
+        out().printf(
+                        "created %s: copy this file to all nodes and set cluster.keys to its"
+                                + " path%n",
+                        target);
         out().flush();
         return 0;
     }

@@ -1,8 +1,8 @@
 package io.sierra.server.cli.cluster;
 
+import io.sierra.client.resp.RespValue;
 import io.sierra.server.cli.transfer.Credentials;
 import io.sierra.server.cli.transfer.RemoteServer;
-import io.sierra.client.resp.RespValue;
 import io.sierra.server.cli.transfer.ServerInfo;
 import java.io.IOException;
 import java.time.Duration;

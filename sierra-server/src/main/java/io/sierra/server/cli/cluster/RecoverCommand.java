@@ -57,7 +57,8 @@ public final class RecoverCommand extends StoreCommand {
             survivor.leaveCluster();
         }
         out().printf(
-                        "recovered %s: start this node as before, and start the other nodes with empty data directories%n",
+                        "recovered %s: start this node as before, and start the other nodes with"
+                                + " empty data directories%n",
                         directory);
         out().flush();
         return 0;
@@ -89,7 +90,8 @@ public final class RecoverCommand extends StoreCommand {
             out.println("offline partitions (run 'sierradb verify' for details): " + text(damaged));
         }
         out.println(
-                "Recovery permanently discards all later events that only the other nodes had, even acknowledged events.");
+                "Recovery permanently discards all later events that only the other nodes had, even"
+                        + " acknowledged events.");
         out.flush();
     }
 
@@ -98,7 +100,9 @@ public final class RecoverCommand extends StoreCommand {
     }
 
     private boolean isConfirmed() throws IOException {
-        out().print("Continue only if the disks of the other nodes are permanently lost. Continue? [y/N] ");
+        out().print(
+                        "Continue only if the disks of the other nodes are permanently lost."
+                                + " Continue? [y/N] ");
         out().flush();
         BufferedReader in =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

@@ -73,11 +73,13 @@ record SpareNodes(List<Integer> nodes, SortedMap<Integer, String> left) {
         if (!done.isEmpty()) {
             out.printf("node %s: no longer needed, and can be stopped%n", done);
             out.println(
-                    "  then delete the data directory: later erasures do not apply to the old replicas in it");
+                    "  then delete the data directory: later erasures do not apply to the old"
+                            + " replicas in it");
         }
         left.forEach((node, what) ->
                 out.printf(
-                        "node %d: no longer needed, but %s: leave it running, or stop it and delete its data%n",
+                        "node %d: no longer needed, but %s: leave it running, or stop it and delete"
+                                + " its data%n",
                         node, what));
     }
 }

@@ -95,7 +95,8 @@ final class StatusReport {
     private String summary() {
         int partitions = status.partitions().size();
         if (!status.waitsFor().isEmpty()) {
-            return "the cluster has not formed yet: waiting for node " + status.waitsFor().stream()
+            return "the cluster has not formed yet: waiting for node "
+                    + status.waitsFor().stream()
                             .map(String::valueOf)
                             .collect(Collectors.joining(" and node "));
         }
@@ -115,12 +116,14 @@ final class StatusReport {
                     copying.entries(),
                     copying.unknown().isEmpty()
                             ? ""
-                            : ", progress of node %s unknown".formatted(indexes(copying.unknown())));
+                            : ", progress of node %s unknown"
+                                    .formatted(indexes(copying.unknown())));
         }
         health.crowded()
                 .forEach(member ->
                         out.printf(
-                                "the disk of node %d is nearly full: no more partitions are assigned to this node%n",
+                                "the disk of node %d is nearly full: no more partitions are"
+                                        + " assigned to this node%n",
                                 member.index()));
         List<Integer> awaited = health.awaited();
         if (awaited.isEmpty()) {
@@ -133,7 +136,8 @@ final class StatusReport {
 
     private static void printCounts(Member member, PrintWriter out) {
         out.printf(
-                "node %d has node.count = %d and replication.factor = %d: partitions move only when these settings match on all nodes%n",
+                "node %d has node.count = %d and replication.factor = %d: partitions move only when"
+                        + " these settings match on all nodes%n",
                 member.index(), member.wantedNodes(), member.wantedCopies());
     }
 

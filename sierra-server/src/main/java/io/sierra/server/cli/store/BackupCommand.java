@@ -103,7 +103,8 @@ final class BackupCommand extends StoreCommand {
         }
         if (address == null ? options.areUsed() : list || namesDataDirectory()) {
             throw wrongUsage(
-                    "--address cannot be combined with --dir or --list; --user and --tls require --address");
+                    "--address cannot be combined with --dir or --list; --user and --tls require"
+                            + " --address");
         }
         Path targetDirectory = inWorkingDirectory(requireNonNull(target));
         if (list) {
@@ -200,7 +201,8 @@ final class BackupCommand extends StoreCommand {
             out.flush();
             removeUnreferencedFiles(backups);
             err.println(
-                    "sierradb: the store is corrupt; the backup contains all intact data, and older backups are unchanged");
+                    "sierradb: the store is corrupt; the backup contains all intact data, and older"
+                            + " backups are unchanged");
             err.flush();
             return 1;
         }

@@ -91,7 +91,8 @@ final class BackupProgress implements BackupListener {
     public void ofAnotherHistory(String backupId) {
         progress.clear();
         err.printf(
-                "note: the history of backup %s has diverged from the restored backup, so its tombstones are not applied%n",
+                "note: the history of backup %s has diverged from the restored backup, so its"
+                        + " tombstones are not applied%n",
                 backupId);
         err.flush();
     }
@@ -106,7 +107,9 @@ final class BackupProgress implements BackupListener {
     static void noteInstant(BackupManifest manifest, PrintWriter out) {
         if (!manifest.isOfOneInstant()) {
             out.println(
-                    "note: the backup is not a point-in-time snapshot across partitions: it may contain an event but lack one that was acknowledged slightly earlier in another partition");
+                    "note: the backup is not a point-in-time snapshot across partitions: it may"
+                        + " contain an event but lack one that was acknowledged slightly earlier in"
+                        + " another partition");
             out.flush();
         }
     }

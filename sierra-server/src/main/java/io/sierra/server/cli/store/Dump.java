@@ -111,7 +111,8 @@ final class Dump {
         if (store != null) {
             List<LooseSegment> log = segment.logIn(store);
             if (log.isEmpty() && logs.isEmpty()) {
-                throw new CommandFailedException(segment.path() + " does not belong to the store in " + store);
+                throw new CommandFailedException(
+                        segment.path() + " does not belong to the store in " + store);
             }
             if (!logs.contains(log)) {
                 logs.add(log);
@@ -129,7 +130,9 @@ final class Dump {
             return LooseSegment.of(absolute);
         } catch (CorruptSegmentException e) {
             throw new CommandFailedException(
-                    e.getMessage() + ": the file is not a segment, or its header is corrupt; for a segment of a store, use --dir with --bucket and --segment",
+                    e.getMessage()
+                            + ": the file is not a segment, or its header is corrupt; for a segment"
+                            + " of a store, use --dir with --bucket and --segment",
                     e);
         }
     }

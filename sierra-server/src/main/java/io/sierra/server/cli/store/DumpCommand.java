@@ -130,7 +130,8 @@ final class DumpCommand extends StoreCommand {
     private void noteIsolatedFile() {
         PrintWriter err = err();
         err.println(
-                "note: the file is not in a store or backup target, so only its own tombstones apply; specify its store with --dir");
+                "note: the file is not in a store or backup target, so only its own tombstones"
+                        + " apply; specify its store with --dir");
         err.flush();
     }
 

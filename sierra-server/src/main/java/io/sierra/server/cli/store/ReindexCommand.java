@@ -72,7 +72,9 @@ final class ReindexCommand extends StoreCommand {
             damages.forEach((partition, damage) ->
                     err().printf("partition %d is offline: %s%n", partition, damage));
             err().flush();
-            out.printf("rebuilt the indexes of %,d segments in %.1f s%n", plan.segments(), progress.seconds());
+            out.printf(
+                    "rebuilt the indexes of %,d segments in %.1f s%n",
+                    plan.segments(), progress.seconds());
             out.flush();
             return damages.isEmpty() ? 0 : 1;
         }

@@ -17,6 +17,9 @@ final class SizeConverter implements ITypeConverter<Long> {
             // the exception below explains it
         }
         throw new TypeConversionException(
-                "'" + text + "' must be a positive size, in bytes or with a unit, such as \"64KB\" or \"50MB\"");
+                "'"
+                        + text
+                        + "' must be a positive size, in bytes or with a unit, such as \"64KB\" or"
+                        + " \"50MB\"");
     }
 }

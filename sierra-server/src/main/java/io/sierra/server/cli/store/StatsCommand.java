@@ -85,7 +85,8 @@ final class StatsCommand extends StoreCommand {
                 stats.store().segmentSizeBytes());
         if (stats.store().features().contains(Features.EXPIRED)) {
             out.println(
-                    "events, streams and data bytes include expired events; ECOUNT and verify exclude them");
+                    "events, streams and data bytes include expired events; ECOUNT and verify"
+                            + " exclude them");
         }
         if (sum(stats, BucketStats::archivedSegments) > 0) {
             out.printf(

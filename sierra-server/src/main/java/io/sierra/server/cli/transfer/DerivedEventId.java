@@ -70,7 +70,8 @@ final class DerivedEventId {
         if (isFull && grownBytes > Runtime.getRuntime().maxMemory() / 4 * 3) {
             throw new CommandFailedException(
                     "out of memory after %,d lines without event_id; increase the heap, for example with SIERRA_HEAP=4g,"
-                                    .formatted(occurrences.size()) + " and run the same import again to resume it");
+                                    .formatted(occurrences.size())
+                            + " and run the same import again to resume it");
         }
     }
 

@@ -99,7 +99,8 @@ final class EventLineReader {
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
                     "a string exceeds the memory limit of %,d characters;"
-                                    .formatted(MAX_STRING_LENGTH) + " increase the heap, for example with SIERRA_HEAP=2g",
+                                    .formatted(MAX_STRING_LENGTH)
+                            + " increase the heap, for example with SIERRA_HEAP=2g",
                     e);
         } catch (JsonProcessingException e) {
             throw new BadLineException(
@@ -134,8 +135,10 @@ final class EventLineReader {
         if (parser.nextToken() != null) {
             boolean hasReturn = parser.currentTokenLocation().getLineNr() > 1; // Jackson counts CR
             throw new BadLineException(
-                    "unexpected text after the JSON object" + (hasReturn
-                                    ? ": lines must end with LF, not with CR alone (convert them with tr '\\r' '\\n')"
+                    "unexpected text after the JSON object"
+                            + (hasReturn
+                                    ? ": lines must end with LF, not with CR alone (convert them"
+                                            + " with tr '\\r' '\\n')"
                                     : ""));
         }
         return event();

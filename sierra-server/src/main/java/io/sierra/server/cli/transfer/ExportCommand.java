@@ -93,7 +93,8 @@ final class ExportCommand extends RemoteCommand {
             }
             if (filter.ofUsers() > 0) {
                 err().printf(
-                                "skipped %,d events of the stream $users, which defines users; add --users to include them%n",
+                                "skipped %,d events of the stream $users, which defines users; add"
+                                        + " --users to include them%n",
                                 filter.ofUsers());
             }
             return 0;

@@ -50,7 +50,9 @@ final class Exporter {
             next = writeAll(page, scan.position(), next);
             if (more && next == start) {
                 throw new IOException(
-                        "the server reports more events after position " + next + " but returns none");
+                        "the server reports more events after position "
+                                + next
+                                + " but returns none");
             }
             progress.update(read, (double) read / Math.max(read, expected));
         }

@@ -200,7 +200,9 @@ final class Importer implements AutoCloseable {
             tell(
                     moved.stream()
                             .map(item -> item.event().stream())
-                            .collect(Collectors.joining(", ", "imported the consumer checkpoints in ", "")));
+                            .collect(
+                                    Collectors.joining(
+                                            ", ", "imported the consumer checkpoints in ", "")));
         }
         if (options.unfinished() == null) {
             positions.requireFinished(link);

@@ -15,7 +15,8 @@ final class JsonProblem {
     /** Message in one line, without the position. */
     static String of(JsonProcessingException e) {
         if (e instanceof JsonEOFException) {
-            return "Unexpected end of the line: each event must be on a single line (convert the file with jq -c .)";
+            return "Unexpected end of the line: each event must be on a single line (convert the"
+                    + " file with jq -c .)";
         }
         return FOR_PROGRAMMERS.matcher(e.getOriginalMessage()).replaceFirst("").strip();
     }

@@ -123,7 +123,10 @@ final class LineSelector {
                 && IdProbe.isStored(
                         first.with(oldId, first.partitionKey()), link, new Patience(timeout))) {
             tell.accept(
-                    file.place() + " was already imported by an older release or from standard input, so the import reuses those event IDs; if this is a different file, specify --source WORD");
+                    file.place()
+                            + " was already imported by an older release or from standard input, so"
+                            + " the import reuses those event IDs; if this is a different file,"
+                            + " specify --source WORD");
             return new DerivedEventId("", keyRule);
         }
         return new DerivedEventId(source, keyRule);

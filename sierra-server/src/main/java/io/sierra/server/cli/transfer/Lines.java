@@ -70,8 +70,8 @@ final class Lines {
             takeTo(line);
             if (line.lengthBytes() > maxLineBytes) {
                 throw new BadLineException(
-                        "the line exceeds the memory limit of %,d bytes;"
-                                        .formatted(maxLineBytes) + " increase the heap, for example with SIERRA_HEAP=2g");
+                        "the line exceeds the memory limit of %,d bytes;".formatted(maxLineBytes)
+                                + " increase the heap, for example with SIERRA_HEAP=2g");
             }
         }
         line.removeLast('\r');

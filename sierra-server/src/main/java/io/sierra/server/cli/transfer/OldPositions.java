@@ -136,7 +136,10 @@ final class OldPositions {
         }
         if (!unfinished.isEmpty()) {
             throw new CommandFailedException(
-                    "these consumers had unprocessed events, and their checkpoints are not valid in another store:" + String.join("", unfinished) + "%nLet the consumers catch up and export again, or choose where they resume: --unfinished=START redelivers all events, and --unfinished=END skips the unprocessed events"
+                    "these consumers had unprocessed events, and their checkpoints are not valid in"
+                            + " another store:"
+                            + String.join("", unfinished)
+                            + "%nLet the consumers catch up and export again, or choose where they resume: --unfinished=START redelivers all events, and --unfinished=END skips the unprocessed events"
                                     .formatted());
         }
     }
@@ -166,7 +169,8 @@ final class OldPositions {
             }
             boolean isFinished = leftFor(state).isEmpty();
             if (hasOwn(line, link)) {
-                tell.accept(line.stream() + " already has checkpoints in this store, which are kept");
+                tell.accept(
+                        line.stream() + " already has checkpoints in this store, which are kept");
             } else if (isFinished || unfinished != null) {
                 boolean isAtEnd = isFinished || unfinished == Unfinished.END;
                 byte[] payload =

@@ -35,7 +35,8 @@ final class Patience {
      */
     void pause(String refusal) throws IOException {
         if (System.nanoTime() - progressNanos > limit.toNanos()) {
-            throw new CommandFailedException("timed out while the server was rejecting appends: " + refusal);
+            throw new CommandFailedException(
+                    "timed out while the server was rejecting appends: " + refusal);
         }
         ServerLink.pause(pauseMillis);
         pauseMillis = ServerLink.longer(pauseMillis);

@@ -14,7 +14,9 @@ import java.util.List;
 final class RespClient implements AutoCloseable {
     /** Error in the place of the server's, which is that of Redis and speaks of HELLO. */
     private static final String NO_PASSWORD =
-            "NOAUTH the server requires a password: set " + Credentials.VARIABLE + ", and add --user for a user other than default";
+            "NOAUTH the server requires a password: set "
+                    + Credentials.VARIABLE
+                    + ", and add --user for a user other than default";
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

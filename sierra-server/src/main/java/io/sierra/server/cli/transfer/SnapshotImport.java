@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotImport implements AutoCloseable {
     private static final String MISMATCH =
-            "the snapshots of these streams refer to versions that differ in this store, so they would produce a wrong state:%s%nThe streams were trimmed or deleted before the export, or have other events here. Add --renumber to adjust the snapshots to the new versions. To keep the versions, use backup and restore";
+            "the snapshots of these streams refer to versions that differ in this store, so they"
+                + " would produce a wrong state:%s%nThe streams were trimmed or deleted before the"
+                + " export, or have other events here. Add --renumber to adjust the snapshots to"
+                + " the new versions. To keep the versions, use backup and restore";
 
     private final FileSurvey survey;
     private final RepeatedLines repeated;

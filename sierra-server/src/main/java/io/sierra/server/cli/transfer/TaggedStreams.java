@@ -54,7 +54,9 @@ final class TaggedStreams {
         if (before != NONE && before != key) {
             olderKeys.put(name, before);
             throw new BadLineException(
-                    "partition_key differs from earlier lines, but a stream with a tag can have only one partition key: rename one of the two streams called " + stream);
+                    "partition_key differs from earlier lines, but a stream with a tag can have"
+                            + " only one partition key: rename one of the two streams called "
+                            + stream);
         }
         return null;
     }

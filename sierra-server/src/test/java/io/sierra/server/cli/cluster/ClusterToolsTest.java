@@ -118,12 +118,15 @@ final class ClusterToolsTest {
             cluster.startAll();
             String[] address = {"--address", cluster.address(1)};
             assertThat(run("cluster", "resize", "5", address[0], address[1]).out())
-                    .isEqualTo("resizing the cluster to 5 nodes: start node 3, 4 with --node-count 5\n");
-            awaitStatus(cluster.address(1), "\npartition moves are waiting for node 3, 4 to join\n");
+                    .isEqualTo(
+                            "resizing the cluster to 5 nodes: start node 3, 4 with --node-count"
+                                    + " 5\n");
+            awaitStatus(
+                    cluster.address(1), "\npartition moves are waiting for node 3, 4 to join\n");
             assertThat(run("cluster", "resize", "2", address[0], address[1]).out())
                     .isEqualTo(
-                            "resizing the cluster to 2 nodes: stop node 2 when `sierradb cluster status`"
-                                    + " reports that it can be stopped\n");
+                            "resizing the cluster to 2 nodes: stop node 2 when `sierradb cluster"
+                                    + " status` reports that it can be stopped\n");
             assertThat(CommandRun.of(home, "cluster", "resize", "1", address[0], address[1]))
                     .isEqualTo(
                             new CommandRun(
@@ -139,7 +142,10 @@ final class ClusterToolsTest {
             String address = "127.0.0.1:" + server.address().getPort();
 
             assertThat(CommandRun.of(home, "cluster", "resize", "3", "--address", address).err())
-                    .startsWith("sierradb: " + address + " rejected the request: NOAUTH the server requires a");
+                    .startsWith(
+                            "sierradb: "
+                                    + address
+                                    + " rejected the request: NOAUTH the server requires a");
         }
     }
 
@@ -152,9 +158,7 @@ final class ClusterToolsTest {
                     client.callWithText("EAPPEND", "客户-" + i, "Moved", "Größe street");
                 }
                 run("cluster", "resize", "2", "--address", cluster.address(0));
-                awaitStatus(
-                        cluster.address(0),
-                        "\nnode 2: no longer needed, and can be stopped\n");
+                awaitStatus(cluster.address(0), "\nnode 2: no longer needed, and can be stopped\n");
                 for (int i = 0; i < 20; i++) {
                     client.callWithText("EERASE", "客户-" + i, "-", "+");
                 }
@@ -163,7 +167,9 @@ final class ClusterToolsTest {
                     .doesNotContain("can be stopped");
             awaitStatus(
                     cluster.address(1),
-                    "\nnode 2: no longer needed, but its files still contain erased data (pending tombstones: ");
+                    "\n"
+                            + "node 2: no longer needed, but its files still contain erased data"
+                            + " (pending tombstones: ");
         }
     }
 

@@ -24,7 +24,10 @@ final class KeysCommandTest {
                 .isEqualTo(
                         new CommandRun(
                                 0,
-                                "created " + file + ": copy this file to all nodes and set cluster.keys to its path\n",
+                                "created "
+                                        + file
+                                        + ": copy this file to all nodes and set cluster.keys to"
+                                        + " its path\n",
                                 ""));
         assertThat(file).isNotEmptyFile();
     }
@@ -36,7 +39,8 @@ final class KeysCommandTest {
         CommandRun run = CommandRun.of(home, "cluster", "keys", file.toString());
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).startsWith("sierradb: " + file + " already exists and was not overwritten: ");
+        assertThat(run.err())
+                .startsWith("sierradb: " + file + " already exists and was not overwritten: ");
         assertThat(file).hasContent("in use");
     }
 
@@ -51,7 +55,9 @@ final class KeysCommandTest {
                         new CommandRun(
                                 1,
                                 "",
-                                "sierradb: directory " + home.resolve("none") + " does not exist\n"));
+                                "sierradb: directory "
+                                        + home.resolve("none")
+                                        + " does not exist\n"));
     }
 
     @Test

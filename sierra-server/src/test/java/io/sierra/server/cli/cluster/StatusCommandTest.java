@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.transfer.Credentials;
+import io.sierra.server.cli.transfer.RemoteServer;
+import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
@@ -16,7 +20,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -102,15 +105,19 @@ final class StatusCommandTest {
         return new TestServer(s -> s.access = new AccessOptions("secret", null, null, true));
     }
 
-    private CommandRun statusWith(String password) {
+    /** The command reads the password from the process environment, which a test cannot set. */
+    private List<String> reasonAndWarningWith(String password) throws IOException {
         asked.node.join(cluster.status());
-        return CommandRun.of(
-                home,
-                Map.of("REDISCLI_AUTH", password),
-                "cluster",
-                "status",
-                "--address",
-                addressOf(asked));
+        Inquiry inquiry =
+                new Inquiry(
+                        new RemoteServer(
+                                HostAndPort.parse(addressOf(asked)),
+                                new Credentials(null, password),
+                                /* tls= */ null));
+        List<ClusterStatus> answers = inquiry.withOthers(inquiry.ask().orElseThrow());
+        return List.of(
+                inquiry.nextRestart(answers, answers).reason(),
+                inquiry.passwordWarning().map(warning -> warning + "\n").orElse(""));
     }
 
     @Test
@@ -132,13 +139,15 @@ final class StatusCommandTest {
         assertThat(waited.err()).isEqualTo(warning);
         assertThat(status().out()).contains(warning);
         assertThat(status("--json").err()).isEqualTo(warning);
-        assertThat(statusWith("secret").out()).contains(warning).doesNotContain("rejected");
-        assertThat(statusWith("wrong").out()).contains("node 1 rejected the request: WRONGPASS");
+        assertThat(reasonAndWarningWith("secret").getFirst()).startsWith("node 2 ");
+        assertThat(reasonAndWarningWith("secret").getLast()).isEqualTo(warning);
+        assertThat(reasonAndWarningWith("wrong").getFirst())
+                .startsWith("node 1 rejected the request: WRONGPASS");
 
         asked.close();
         asked = withPassword();
         cluster.clientAddresses = List.of(addressOf(asked), addressOf(other), "");
-        assertThat(statusWith("secret").out()).contains("restart: ").doesNotContain("warning");
+        assertThat(reasonAndWarningWith("secret").getLast()).isEmpty();
     }
 
     @Test
@@ -244,8 +253,8 @@ final class StatusCommandTest {
         assertThat(run.out())
                 .contains(
                         "\n"
-                            + "node 1 is incompatible with node 0: its segment.size_bytes is 1048576"
-                            + " and not 268435456\n");
+                                + "node 1 is incompatible with node 0: its segment.size_bytes is"
+                                + " 1048576 and not 268435456\n");
         assertThat(run.exitCode()).isEqualTo(1);
     }
 
@@ -256,8 +265,7 @@ final class StatusCommandTest {
         cluster.voters = List.of(0, 1);
         cluster.wanted = List.of(0, 1);
 
-        assertThat(status().out())
-                .contains("\nnode 2: no longer needed, and can be stopped\n");
+        assertThat(status().out()).contains("\nnode 2: no longer needed, and can be stopped\n");
     }
 
     @Test

@@ -100,8 +100,7 @@ final class CheckCommandsTest {
         CommandRun verified = CommandRun.of(home, "verify", "--dir", none.toString());
 
         assertThat(verified.exitCode()).isEqualTo(3);
-        assertThat(verified.err())
-                .isEqualTo("sierradb: " + none + ": no such directory\n");
+        assertThat(verified.err()).isEqualTo("sierradb: " + none + ": no such directory\n");
         assertThat(none).doesNotExist();
         assertThat(run("verify", "--fast").exitCode()).isEqualTo(2);
         assertThat(run("scrub", "--bytes-per-second", "0").exitCode()).isEqualTo(2);

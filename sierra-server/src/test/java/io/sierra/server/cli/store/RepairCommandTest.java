@@ -51,7 +51,9 @@ final class RepairCommandTest {
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.out())
                 .startsWith(
-                        "repair plan (add --yes to apply it):\nrestored: " + small.firstSegment() + ", offsets ")
+                        "repair plan (add --yes to apply it):\nrestored: "
+                                + small.firstSegment()
+                                + ", offsets ")
                 .contains("/target/segments/00000/0000000000-", "nothing is lost\n")
                 .endsWith("nothing was changed\n");
         assertThat(Files.readAllBytes(small.firstSegment())).isEqualTo(damaged);

@@ -98,7 +98,8 @@ final class StatsCommandTest extends FilledStoreTest {
                         CommandRun.of(home, "-d", filled.directory(), "--node-count", "3", "stats")
                                 .err())
                 .isEqualTo(
-                        "sierradb: ignoring --node-count before stats: this flag applies only to the server\n");
+                        "sierradb: ignoring --node-count before stats: this flag applies only to"
+                                + " the server\n");
     }
 
     @Test

@@ -33,7 +33,9 @@ final class CredentialsTest {
                                     new RemoteServer(address, Credentials.NONE, null),
                                     Duration.ZERO))
                     .withMessageStartingWith(
-                            address + " rejected the request: NOAUTH the server requires a password");
+                            address
+                                    + " rejected the request: NOAUTH the server requires a"
+                                    + " password");
         }
     }
 

@@ -89,7 +89,8 @@ final class EventLineReaderTest {
         assertThatExceptionOfType(BadLineException.class)
                 .isThrownBy(() -> read("{\"stream\":\"s\"}\r{\"stream\":\"s\"}\r"))
                 .withMessageStartingWith(
-                        "unexpected text after the JSON object: lines must end with LF, not with CR alone");
+                        "unexpected text after the JSON object: lines must end with LF, not with CR"
+                                + " alone");
     }
 
     @ParameterizedTest

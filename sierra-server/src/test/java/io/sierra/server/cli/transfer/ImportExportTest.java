@@ -471,8 +471,8 @@ final class ImportExportTest {
     @ParameterizedTest
     @CsvSource({
         "1714521600, the time must be milliseconds since 1970\\, but 1714521600 looks like seconds",
-        "yesterday, it must be milliseconds since 1970 or a time like 2024-05-06T07:08:09Z",
-        "2024-05-01T00:00, it must have an offset"
+        "yesterday, the time must be milliseconds since 1970 or a time like 2024-05-06T07:08:09Z",
+        "2024-05-01T00:00, the time must have an offset"
     })
     void export_timeThatIsNone_isWrongUsage(String time, String reason) {
         CommandRun run = export("--from-time", time);
@@ -568,7 +568,8 @@ final class ImportExportTest {
 
         CommandRun run = export("--output", directory.resolve("out.jsonl").toString());
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).isEqualTo("sierradb: the server returned an error: " + server.refusal + "\n");
+        assertThat(run.err())
+                .isEqualTo("sierradb: the server returned an error: " + server.refusal + "\n");
     }
 
     @Test

@@ -148,7 +148,8 @@ final class OldPositionsTest {
         append(PROCESSOR, "ProcessorChanged", "used");
         CommandRun again = run("import");
         assertThat(again.exitCode()).as(again.err()).isZero();
-        assertThat(again.err()).contains(PROCESSOR + " already has checkpoints in this store, which are kept");
+        assertThat(again.err())
+                .contains(PROCESSOR + " already has checkpoints in this store, which are kept");
         assertThat(states(PROCESSOR)).endsWith("used");
     }
 
