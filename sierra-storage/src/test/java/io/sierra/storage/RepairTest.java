@@ -415,7 +415,7 @@ final class RepairTest {
         assertThat(plan.lost()).isNotEmpty();
         assertThat(linesOf(plan))
                 .anyMatch(line -> line.startsWith("restored: memory:/"))
-                .anyMatch(line -> line.contains("end of the log should be known but is not"))
+                .anyMatch(line -> line.contains("end of the log should be known but is unknown"))
                 .anyMatch(line -> line.contains("any later data is not in the given"))
                 .doesNotContain("nothing is lost");
         assertThat(plan(disk.disk()).isEmpty()).isTrue();
