@@ -109,11 +109,11 @@ final class DamageScenarios {
     private void smallFiles() throws IOException, InterruptedException {
         refuses(
                 "a truncated meta.json",
-                "meta.json is damaged",
+                "meta.json is corrupt",
                 files -> files.truncate(files.file("meta.json")));
         refuses(
                 "an empty meta.json",
-                "meta.json is damaged",
+                "meta.json is corrupt",
                 files -> files.truncateTo(files.file("meta.json"), 0));
         refuses(
                 "no meta.json",
