@@ -90,7 +90,7 @@ record MemoryAppend(
                     throw new Refusal("INVALIDARG " + option + " already specified");
                 }
                 if (option.equals("PARTITION_KEY") && !isSingle) {
-                    throw new Refusal("INVALIDARG PARTITION_KEY is no option of EMAPPEND");
+                    throw new Refusal("INVALIDARG EMAPPEND has no PARTITION_KEY option");
                 }
                 read(option, words);
             }

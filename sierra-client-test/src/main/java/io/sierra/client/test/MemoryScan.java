@@ -35,14 +35,15 @@ final class MemoryScan {
         boolean toNewest = words.isNext("+");
         long end = end(words);
         if ((fromOldest && toOldest) || (fromNewest && toNewest)) {
-            throw new Refusal("INVALIDARG both ends of the range are the same");
+            throw new Refusal("INVALIDARG the start and the end of the range must differ");
         }
         isBackwards = fromNewest || toOldest;
         while (words.hasNext()) {
             if (words.skipIf("REV")) {
                 if (fromOldest || toNewest) {
                     throw new Refusal(
-                            "INVALIDARG REV begins at the newest: + - REV, or 100 50 REV");
+                            "INVALIDARG with REV, the range must go from newest to oldest, such as"
+                                    + " + - REV or 100 50 REV");
                 }
                 isBackwards = true;
             } else {

@@ -358,7 +358,7 @@ class MemoryStore {
             return earlier;
         }
         if (find(id) != null) {
-            throw new Refusal("IDCONFLICT event " + id + " already exists with different content");
+            throw new Refusal("IDCONFLICT event " + id + " already exists with other content");
         }
         return null;
     }

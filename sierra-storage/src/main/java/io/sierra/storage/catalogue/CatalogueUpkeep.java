@@ -87,7 +87,7 @@ final class CatalogueUpkeep implements AutoCloseable {
         this.index = index;
         this.reader = reader;
         this.files = files;
-        String name = "the stream catalog of bucket " + bucketId;
+        String name = "the stream list of bucket " + bucketId;
         IndexOptions options = index.options();
         making = new BackgroundTask("building " + name, options.listing(), options, this::doNext);
         lanes = index.lanesFor(name, new Merges());

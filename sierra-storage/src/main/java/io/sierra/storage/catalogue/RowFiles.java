@@ -183,7 +183,7 @@ final class RowFiles implements AutoCloseable {
     /** Drops a file that is damaged, with all parts of its segment: others would end elsewhere. */
     synchronized void drop(CorruptCatalogueException e) throws IOException {
         if (closed || opened().stream().noneMatch(file -> file.id().equals(e.id()))) return;
-        LOG.warn("rebuilding a file of the stream catalog: {}", e.getMessage());
+        LOG.warn("rebuilding a file of the stream list: {}", e.getMessage());
         List<RowFile> next = new ArrayList<>(opened());
         List<RowFile> dropped = within(e.id().segments(), next);
         next.removeAll(dropped);
@@ -270,7 +270,7 @@ final class RowFiles implements AutoCloseable {
         try {
             found.add(RowFile.open(device, id));
         } catch (CorruptCatalogueException e) {
-            LOG.warn("rebuilding a file of the stream catalog: {}", e.getMessage());
+            LOG.warn("rebuilding a file of the stream list: {}", e.getMessage());
             device.delete(id.path());
         }
     }

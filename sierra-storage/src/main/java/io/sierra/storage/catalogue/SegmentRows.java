@@ -99,7 +99,7 @@ final class SegmentRows {
             throws IOException {
         for (int i = 0; i < locations.length; i++) {
             if ((i & CANCEL_CHECK_MASK) == 0 && cancelled.getAsBoolean()) {
-                throw new IOException("building the stream catalog was canceled");
+                throw new IOException("building the stream list was canceled");
             }
             try {
                 FrameReader frame = cursor.moveToUnlessGone(locations[i]);
@@ -107,7 +107,7 @@ final class SegmentRows {
                 frame.rewindEvents();
                 visitor.accept(frame);
             } catch (CorruptSegmentException e) {
-                LOG.warn("a corrupt frame is excluded from the stream catalog: {}", e.getMessage());
+                LOG.warn("a corrupt frame is excluded from the stream list: {}", e.getMessage());
             }
         }
     }

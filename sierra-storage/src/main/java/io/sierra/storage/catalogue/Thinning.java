@@ -46,8 +46,7 @@ final class Thinning {
             return true;
         } catch (CorruptCatalogueException e) {
             LOG.warn(
-                    "rebuilding a file of the stream catalog and all later files: {}",
-                    e.getMessage());
+                    "rebuilding a file of the stream list and all later files: {}", e.getMessage());
             // Later files go, too: nothing else tells in which of them streams begin now.
             int first = files.dropFrom(e.id().firstSegment());
             expired.delete(ids.stream().filter(id -> id.segment() >= first).toList());

@@ -12,7 +12,7 @@ public final class ListIncompleteException extends IOException {
     /** Tells how many sealed segments are left. */
     public ListIncompleteException(int bucketId, int segmentsLeft) {
         super(
-                "the stream catalog of bucket %d is being built: %d segments are left"
+                "the stream list of bucket %d is being built: %d segments are left"
                         .formatted(bucketId, segmentsLeft));
         this.bucketId = bucketId;
         this.segmentsLeft = segmentsLeft;

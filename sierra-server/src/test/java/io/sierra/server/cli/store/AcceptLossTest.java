@@ -47,8 +47,7 @@ final class AcceptLossTest {
         fillAndDamage();
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);
                 RespClient client = connect(server)) {
-            assertThat(call(client, "EPSCAN", partition(), "-", "+").text())
-                    .contains("out of service");
+            assertThat(call(client, "EPSCAN", partition(), "-", "+").text()).contains("is offline");
             assertThat(append(client, "s").text()).contains("is offline");
             assertThat(call(client, "EGET", UUID.randomUUID().toString()).isError()).isTrue();
         }
