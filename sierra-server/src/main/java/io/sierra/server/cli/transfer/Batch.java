@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * the later ones of the stream are refused too instead of overtaking it. All of them are then sent
  * again in their order. An event that is already stored is acknowledged whatever version it names.
  *
- * <p>A line that an earlier import has reached is only probed if its stream has lost events.
+ * <p>A line that an earlier import has reached is only probed if its stream has lost events or
+ * holds snapshots.
  */
 final class Batch {
     /** Texts of temporary refusals without a code of their own. */
@@ -182,11 +183,11 @@ final class Batch {
         Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, client);
         for (int i = probed.nextSetBit(0); i >= 0; i = probed.nextSetBit(i + 1)) {
             EventLine line = items.get(i).event();
-            // An older snapshot must never follow a newer one: clients use the last.
+            // Clients use the last snapshot, so no older one may follow it, even an erased one.
             probed.set(
                     i,
                     Objects.requireNonNull(bounds.get(StreamRef.of(line))).hasLostEvents()
-                            || isSnapshot(line));
+                            || SnapshotLine.of(line) != null);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.storage.internal.SnapshotStreams;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,7 +29,8 @@ final class VersionForecast {
         boolean hasUnconfirmedDuplicates;
     }
 
-    private record Snapshot(long coveredVersion, @Nullable Long millis, boolean isStored) {}
+    private record Snapshot(
+            long coveredVersion, @Nullable UUID id, @Nullable Long millis, boolean isStored) {}
 
     private final Map<StreamRef, Forecast> streams = new HashMap<>();
     private final Map<StreamRef, Snapshot> newest = new HashMap<>();
@@ -38,7 +40,10 @@ final class VersionForecast {
             newest.merge(
                     snapshot.base(),
                     new Snapshot(
-                            snapshot.coveredVersion(), snapshot.line().timestampMillis(), isStored),
+                            snapshot.coveredVersion(),
+                            snapshot.line().eventId(),
+                            snapshot.line().timestampMillis(),
+                            isStored),
                     (old, next) -> old.coveredVersion() > next.coveredVersion() ? old : next);
         }
     }
@@ -104,12 +109,25 @@ final class VersionForecast {
         if (covered > bounds.last()) {
             return false;
         }
-        if (covered == SnapshotLine.UNKNOWN || snapshot.isStored()) {
+        if (covered == SnapshotLine.UNKNOWN) {
             return true;
+        }
+        if (snapshot.isStored()) {
+            return !wasAdjusted(snapshot, link);
         }
         return covered < bounds.first()
                 ? covered < 0 && !bounds.exists()
                 : !predatesEvent(snapshot, stream, link);
+    }
+
+    /** Whether an earlier import has stored a snapshot with another covered version. */
+    private static boolean wasAdjusted(Snapshot snapshot, ServerLink link) throws IOException {
+        RespValue reply = link.ask(client -> client.call("EGET", String.valueOf(snapshot.id())));
+        if (!(reply instanceof RespValue.Dictionary stored)) {
+            return false;
+        }
+        SnapshotStreams.Header header = SnapshotStreams.headerOf(stored.bytes("metadata"));
+        return header != null && header.coveredVersion() != snapshot.coveredVersion();
     }
 
     /** Whether a snapshot is older than the event that has its covered version here. */

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -128,6 +129,35 @@ final class ImportAfterTrimTest {
         succeeds(target.importFrom(file, "--renumber"));
 
         assertThat(target.state("s")).isEqualTo("ab");
+    }
+
+    /** The target grows to the versions that the skipped snapshots name in the file. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void repeatedImport_addsNoSkippedSnapshots_afterTheStreamHasGrown(boolean erasesInTarget)
+            throws IOException {
+        appendToSource("a");
+        source.snapshot("s", ++clock);
+        source.erase("s", 0);
+        appendToSource("b", "c");
+        source.snapshot("s", ++clock);
+        if (!erasesInTarget) {
+            source.snapshot("s", 1, "b", ++clock); // from a slower client
+        }
+        source.call("ETRIM", "s", "KEEP", 0);
+        Path file = export();
+        succeeds(target.importFrom(file, "--renumber"));
+        assertThat(target.snapshots("s")).containsExactly("bc");
+        for (String payload : List.of("x", "y", "z")) {
+            target.append("s", payload, ++clock);
+        }
+        if (erasesInTarget) {
+            target.erase("s", 0);
+        }
+
+        succeeds(target.importFrom(file, "--renumber"));
+
+        assertThat(target.snapshots("s")).containsExactly(erasesInTarget ? "" : "bc");
     }
 
     @Test
