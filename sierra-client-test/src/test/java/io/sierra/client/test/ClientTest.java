@@ -187,6 +187,10 @@ class ClientTest {
                             stream,
                             i == 0 ? ExpectedVersion.empty() : ExpectedVersion.at(i - 1),
                             List.of(i % 2 == 0 ? PLACED : new Orders.Paid("p" + i))));
+            if (i >= 100) {
+                appended.get(i - 100)
+                        .join(); // the timeout of an append includes its time in the queue
+            }
         }
         appended.forEach(CompletableFuture::join);
 

@@ -10,7 +10,6 @@ import io.sierra.storage.index.IndexCheck.Problem;
 import io.sierra.storage.index.IndexCheck.Run;
 import io.sierra.storage.index.ScannedIndex;
 import io.sierra.storage.index.Sources;
-import io.sierra.storage.io.Device;
 import io.sierra.storage.io.Scratch;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameReader;
@@ -147,9 +146,7 @@ final class IndexComparison implements AutoCloseable {
             }
         }
         if (!isSource && !runs.standFor(segment)) {
-            Device device = scratch.device();
-            check.writeSegment(device, index, dataEnd);
-            sources.add(device, segment);
+            sources.addCopy(scratch.device(), index, dataEnd);
         }
     }
 

@@ -22,7 +22,7 @@ public final class ScannedIndex implements AutoCloseable {
     private final long heapBytes;
 
     /** Keeps the files of the parts mapped. */
-    private final Sources mapped;
+    private final IndexMappings mapped;
 
     private final List<Map<IndexKind, IndexFile>> parts = new ArrayList<>();
     private OpenIndex rest;
@@ -38,7 +38,7 @@ public final class ScannedIndex implements AutoCloseable {
         this.segment = segment;
         this.scratch = scratch;
         this.heapBytes = heapBytes;
-        this.mapped = new Sources(check);
+        this.mapped = new IndexMappings(check);
         this.rest = new OpenIndex(segment);
     }
 

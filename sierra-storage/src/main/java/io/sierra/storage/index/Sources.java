@@ -1,12 +1,8 @@
 package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
@@ -17,8 +13,8 @@ import java.util.stream.Stream;
  * order. Nothing of the files is held on the heap.
  */
 public final class Sources implements AutoCloseable {
-    private final IndexCheck check;
-    private final Arena arena = Arena.ofShared();
+    private final IndexMappings mappings;
+    private final ScratchIndexes copies;
     private final List<OpenIndex> open = new ArrayList<>();
     private final List<ScannedIndex> scanned = new ArrayList<>();
     private final List<IndexFile> files = new ArrayList<>();
@@ -26,7 +22,8 @@ public final class Sources implements AutoCloseable {
 
     /** Begins without any index of this bucket. */
     public Sources(IndexCheck check) {
-        this.check = check;
+        this.mappings = new IndexMappings(check);
+        this.copies = new ScratchIndexes(check);
     }
 
     /** Adds an index that is complete. */
@@ -44,6 +41,12 @@ public final class Sources implements AutoCloseable {
         files.addAll(map(device, new SegmentRange(segment, segment), IndexFileId.NO_PART).values());
     }
 
+    /** Adds a copy of an index, which is written to a scratch device. Segments must ascend. */
+    public void addCopy(Device scratch, ScannedIndex index, long dataLengthBytes)
+            throws IOException {
+        copies.add(scratch, index, dataLengthBytes);
+    }
+
     /** Adds a run, of which only the segments count that it is told to {@link CheckedRun#use}. */
     void add(CheckedRun run) {
         runs.add(run);
@@ -51,15 +54,7 @@ public final class Sources implements AutoCloseable {
 
     /** Maps the files of a table until {@link #close}. */
     Map<IndexKind, IndexFile> map(Device device, SegmentRange range, int part) throws IOException {
-        Map<IndexKind, IndexFile> mapped = new EnumMap<>(IndexKind.class);
-        for (IndexKind kind : IndexKind.values()) {
-            IndexFileId id = check.idOf(kind, range, part);
-            try (DeviceFile file = device.openForReading(id.path())) {
-                MemorySegment bytes = file.map(0, file.size(), arena);
-                mapped.put(kind, IndexFile.open(id, bytes, new VerifiedBlocks(bytes.byteSize())));
-            }
-        }
-        return mapped;
+        return mappings.map(device, range, part);
     }
 
     /** Versions of a stream in one segment, without a gap. */
@@ -184,11 +179,14 @@ public final class Sources implements AutoCloseable {
     }
 
     private List<IndexFile> filesOf(IndexKind kind) {
-        return files.stream().filter(file -> file.header().id().kind() == kind).toList();
+        return Stream.concat(files.stream(), copies.files())
+                .filter(file -> file.header().id().kind() == kind)
+                .toList();
     }
 
     @Override
     public void close() {
-        arena.close();
+        copies.close();
+        mappings.close();
     }
 }
