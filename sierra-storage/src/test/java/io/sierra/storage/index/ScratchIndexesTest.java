@@ -21,7 +21,7 @@ final class ScratchIndexesTest {
     /** Index of segment {@code 2 * version} with one event. The last event repeats the first id. */
     private ScannedIndex indexOf(int version) {
         ScannedIndex index = new ScannedIndex(check, 2 * version, new Scratch(), Long.MAX_VALUE);
-        long id = 1 + version % (SEGMENTS - 1);
+        long id = 1L + version % (SEGMENTS - 1);
         index.withRoom()
                 .accept(new EventSink.Event(0, version, 7, 7, version, true, id, id, OFFSET));
         return index;
