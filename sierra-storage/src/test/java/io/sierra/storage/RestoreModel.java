@@ -112,13 +112,17 @@ final class RestoreModel {
         boolean isOfDeleted =
                 erasure.endsLife()
                         && event.streamId().equals(erasure.streamId() + "~")
-                        && inBackup.stream()
-                                .anyMatch(base ->
-                                        base.streamId().equals(erasure.streamId().toString()));
+                        && isInBackup(erasure.streamId().toString(), tombstone.key);
         return event.partitionKey().equals(tombstone.key)
                 && (isOfDeleted
                         || (event.streamId().equals(erasure.streamId().toString())
                                 && event.streamVersion() <= erasure.lastVersion()));
+    }
+
+    /** A deleted stream can be created again with another key, and is then another stream. */
+    private boolean isInBackup(String streamId, PartitionKey key) {
+        List<StoredEvent> events = where(inBackup, event -> event.streamId().equals(streamId));
+        return !events.isEmpty() && events.getLast().partitionKey().equals(key);
     }
 
     /** The stream must begin where the largest safe trim left it. */

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Scaled;
 import io.sierra.testing.Seeds;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Lives of a store, each with random appends, faults and several ends of the process or of the
@@ -36,6 +39,13 @@ final class SimulationTest {
                 Simulate.EXPIRY,
                 (seed, trace) -> new StoreSimulation(seed, trace).withExpiry().run(),
                 Seeds.from(0, 10, 100));
+    }
+
+    /** Seeds in which compaction rewrites a segment with a corrupt gone frame. */
+    @ParameterizedTest
+    @ValueSource(longs = {1885708984375053633L, 1885708984375054391L})
+    void streamList_followsDeletions_besideACorruptGoneFrame(long seed) throws IOException {
+        new StoreSimulation(seed, SimulationTrace.to(_ -> {})).withExpiry().run();
     }
 
     @Test

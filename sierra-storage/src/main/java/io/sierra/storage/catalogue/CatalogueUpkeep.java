@@ -102,6 +102,13 @@ final class CatalogueUpkeep implements AutoCloseable {
         making.request();
     }
 
+    /** Durably deletes the files of a segment and of all later ones, and rebuilds them. */
+    void rebuildFrom(int segment) throws IOException {
+        var _ = files.dropFrom(segment);
+        filed = NOTHING;
+        making.request();
+    }
+
     /** Whether there may be events that have a table of the index and no file. */
     boolean isBehind() {
         return !filed.equals(index.tablesEnd());

@@ -50,8 +50,9 @@ final class ExpiredRows {
      * that an attempt without a rewrite has left.
      *
      * @param frames all of the segment, ascending
+     * @return number of events that have already been removed from the segment
      */
-    void write(
+    long write(
             int segment,
             long[] frames,
             FrameCursor cursor,
@@ -75,6 +76,7 @@ final class ExpiredRows {
                     .write(fileId(id), pathOf(id), rows.cursor(), () -> WritePace.STEADY);
             before += count.value(0);
         }
+        return expired;
     }
 
     /** All files, in the order in which they apply. */
