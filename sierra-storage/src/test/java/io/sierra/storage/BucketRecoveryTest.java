@@ -62,7 +62,7 @@ final class BucketRecoveryTest {
             assertThat(disk.findings())
                     .singleElement()
                     .asString()
-                    .contains("cut")
+                    .contains("truncated an incomplete write")
                     .contains("" + torn);
             assertThat(disk.payloads(0)).containsExactly("told");
             assertZeroFrom(disk, torn);

@@ -237,7 +237,7 @@ class ClientTest {
                 .doesNotContain("\n");
         raw.append(stream, ExpectedVersion.at(2), event("OrderLost", "{}"));
         assertThatThrownBy(() -> orders.read(stream).from(3).stream().toList())
-                .hasMessageContaining("event 3 of stream " + stream + " is a OrderLost")
+                .hasMessageContaining("event 3 of stream " + stream + " has the name OrderLost")
                 .hasMessageContaining("formerly");
     }
 

@@ -185,7 +185,7 @@ class SelectionTest {
         Subscription refused = start(newRelease);
         assertThatThrownBy(refused::join)
                 .isInstanceOf(MissedEventsException.class)
-                .hasMessageContaining("first event 1 of stream a, a Größe geändert")
+                .hasMessageContaining("starting with event 1 of stream a (Größe geändert)")
                 .hasMessageContaining("missedEvents(HANDLE)");
         assertThat(refused.awaitPast(last, Duration.ZERO)).isFalse();
         runUntil(oldRelease, append("a", new New.Changed(), new New.Placed()));
@@ -225,7 +225,8 @@ class SelectionTest {
         runUntil(newRelease, append("a", new New.Changed()));
         Subscription old = start(oldRelease);
         Appended last = append("a", new New.Placed(), new New.Changed(), new New.Placed());
-        await(() -> old.state().reason().contains("knows event 3 of stream a, a Größe geändert"));
+        await(() ->
+                old.state().reason().contains("can handle event 3 of stream a (Größe geändert)"));
         await(() -> handled().size() == 3);
         assertThat(old.state().status()).isEqualTo(Status.WAITING);
         assertThat(old.awaitPast(last, Duration.ZERO)).isFalse();

@@ -2,8 +2,8 @@ package io.sierra.server.admin;
 
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -34,13 +34,19 @@ final class TabKeys {
     private static final Pattern ID = Pattern.compile("[0-9a-f]{32}");
 
     private final SecureRandom random = new SecureRandom();
-    private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<String, Entry> entries = new ConcurrentHashMap<>();
     private final LongSupplier nanoClock;
 
     private static final class Entry {
-        final byte[] key = new byte[KEY_BYTES];
-        boolean isClosed;
-        long closedNanos;
+        final byte[] key;
+
+        /** When the connection closed; null while it is open. */
+        final @Nullable Long closedNanos;
+
+        Entry(byte[] key, @Nullable Long closedNanos) {
+            this.key = key;
+            this.closedNanos = closedNanos;
+        }
     }
 
     TabKeys(LongSupplier nanoClock) {
@@ -52,28 +58,23 @@ final class TabKeys {
      *
      * @return false if the id is malformed or in use, or if there are too many keys
      */
-    synchronized boolean create(String id) {
+    boolean create(String id) {
         removeExpired();
-        if (!ID.matcher(id).matches() || entries.containsKey(id) || entries.size() >= MAX_KEYS) {
+        if (!ID.matcher(id).matches() || entries.size() >= MAX_KEYS) {
             return false;
         }
-        Entry entry = new Entry();
-        random.nextBytes(entry.key);
-        entries.put(id, entry);
-        return true;
+        byte[] key = new byte[KEY_BYTES];
+        random.nextBytes(key);
+        return entries.putIfAbsent(id, new Entry(key, /* closedNanos= */ null)) == null;
     }
 
     /** Starts the grace period of a key. */
-    synchronized void release(String id) {
-        Entry entry = entries.get(id);
-        if (entry != null) {
-            entry.isClosed = true;
-            entry.closedNanos = nanoClock.getAsLong();
-        }
+    void release(String id) {
+        entries.computeIfPresent(id, (_, entry) -> new Entry(entry.key, nanoClock.getAsLong()));
     }
 
     /** Returns the key of a tab, or null if the key is unknown or has expired. */
-    synchronized byte @Nullable [] find(String id) {
+    byte @Nullable [] find(String id) {
         removeExpired();
         Entry entry = entries.get(id);
         return entry == null ? null : entry.key.clone();
@@ -82,6 +83,7 @@ final class TabKeys {
     private void removeExpired() {
         long now = nanoClock.getAsLong();
         entries.values()
-                .removeIf(entry -> entry.isClosed && now - entry.closedNanos >= GRACE.toNanos());
+                .removeIf(entry ->
+                        entry.closedNanos != null && now - entry.closedNanos >= GRACE.toNanos());
     }
 }

@@ -123,9 +123,9 @@ class OwnStreamsTest {
         "EAPPEND $group-größe A PARTITION_KEY <key>, its partition key must be",
         "EAPPEND $group-{größe} A, its partition key must be",
         "EMAPPEND <key> 客户-1 A $users A, its partition key must be",
-        "EAPPEND $group-größe GroupChanged <state>, only the server writes GroupChanged there",
-        "EAPPEND $group-größe GroupChanged x EVENT_ID <id> TIMESTAMP 5, only the server writes",
-        "EAPPEND $group-größe GroupDeleted, only the server writes GroupDeleted there"
+        "EAPPEND $group-größe GroupChanged <state>, only the server can append GroupChanged",
+        "EAPPEND $group-größe GroupChanged x EVENT_ID <id> TIMESTAMP 5, only the server can append",
+        "EAPPEND $group-größe GroupDeleted, only the server can append GroupDeleted"
     })
     void append_byHand_isRefused(String template, String reason) throws IOException {
         String command =
