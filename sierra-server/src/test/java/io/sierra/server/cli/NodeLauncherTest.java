@@ -99,6 +99,9 @@ final class NodeLauncherTest {
                             assertThat(all.get(key).string()).as(key).isEqualTo(value));
             assertThat(client.call("CONFIG", "SET", "partition.count", "8"))
                     .contains("can't set immutable config");
+            assertThat(client.call("CONFIG", "SET", "slowlog.max_length", "9"))
+                    .isEqualTo("+OK\r\n");
+            assertThat(client.call("CONFIG", "GET", "slowlog-max-len")).endsWith("\r\n9\r\n");
         }
     }
 

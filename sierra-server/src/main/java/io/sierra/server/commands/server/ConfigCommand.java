@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigCommand extends ImmediateCommand {
     private static final String SLOWER_THAN = "slowlog-log-slower-than";
     private static final String MAX_LENGTH = "slowlog-max-len";
+    private static final Map<String, String> REDIS_NAMES =
+            Map.of("slowlog.slower_than_us", SLOWER_THAN, "slowlog.max_length", MAX_LENGTH);
     private static final long MAX_MICROS = TimeUnit.DAYS.toMicros(1);
 
     @Override
@@ -60,7 +62,8 @@ public final class ConfigCommand extends ImmediateCommand {
     private static void set(Arguments request, Client client) {
         Map<String, Long> values = new LinkedHashMap<>();
         for (int i = 2; i < request.count(); i += 2) {
-            String name = request.text(i).toLowerCase(Locale.ROOT);
+            String key = request.text(i).toLowerCase(Locale.ROOT);
+            String name = REDIS_NAMES.getOrDefault(key, key);
             String value = i + 1 < request.count() ? request.text(i + 1) : "";
             if (client.commands().settings().byKey().containsKey(name)) {
                 throw new RefusedException(

@@ -21,13 +21,19 @@ export class Session extends EventTarget {
         const connection = await Connection.open(login, undefined, tab);
         this.#login = login;
         this.#connection = connection;
-        connection.addEventListener('close', () => this.#onClose());
+        let isClosed = false;
+        connection.addEventListener('close', () => {
+            isClosed = true;
+            this.#onClose();
+        });
         // Asked now, so that a command with it can be copied during a click.
         connection.call('INFO', 'server').then((info) => this.port = fieldsOf(info).get('tcp_port'), () => this.port = null);
         if (login) {
             await saveLogin(tab, login);
         }
-        this.#tell('open');
+        if (!isClosed) {
+            this.#tell('open');
+        }
     }
 
     get user() {
