@@ -423,6 +423,7 @@
             <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
             <sierra.fullScale>${tests.fullScale}</sierra.fullScale>
             <sierra.passwordIterations>${tests.passwordIterations}</sierra.passwordIterations>
+            <sierra.countWaitMillis>5000</sierra.countWaitMillis>
             <sierra.docs.update>${sierra.docs.update}</sierra.docs.update>
           </systemPropertyVariables>
         </configuration>

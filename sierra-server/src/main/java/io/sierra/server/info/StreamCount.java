@@ -17,8 +17,11 @@ final class StreamCount {
     private static final Logger LOG = LoggerFactory.getLogger(StreamCount.class);
     private static final byte[] NO_PREFIX = {};
 
-    /** Longest wait for a new count; after it the last one is used. */
-    private static final long MAX_WAIT_MILLIS = 100;
+    /**
+     * Longest wait for a new count; after it the last one is used. Tests extend the wait, so that
+     * their results do not depend on the load of the machine.
+     */
+    private static final long MAX_WAIT_MILLIS = Long.getLong("sierra.countWaitMillis", 100);
 
     private final Partitioning partitioning;
     private final EventReader reader;
