@@ -1,5 +1,8 @@
 package io.sierra.storage.backup;
 
+import static io.sierra.storage.backup.internal.TargetLayout.SEGMENTS;
+import static io.sierra.storage.backup.internal.TargetLayout.STORE_ID;
+
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.internal.TargetLayout;
 import io.sierra.storage.io.AtomicFile;
@@ -43,10 +46,9 @@ import java.util.regex.Pattern;
  * names belong to a backup that did not end, and are used by the next one or removed.
  */
 public final class BackupTarget implements AutoCloseable {
-    private static final String STORE_ID = TargetLayout.STORE_ID;
+
     private static final String MANIFESTS = "manifests";
     private static final String MANIFEST_SUFFIX = ".json";
-    private static final String SEGMENTS = TargetLayout.SEGMENTS;
 
     /** End of the names of packed copies: releases that know none take no such file for theirs. */
     static final String PACKED_SUFFIX = "-packed.evts";

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * <p>An order after the end may hide events before it for the sake of newer ones: the position of a
  * group, a snapshot, the last version of a stream. The backup would have neither. So it goes on to
  * a later cut then, in all partitions: a position must not be ahead of the events. After {@value
- * #MAX_CUTS} cuts only the affected partitions go on, and the backup fails if one never catches up.
+ * #MAX_CUTS} cuts only the affected partitions are extended, and the backup fails if one never
+ * catches up.
  */
 public final class EventBackup {
     /** Limit for a store in which events expire as soon as they are stored. */

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
  * a copy from a store that has moved, so an operator does, by deleting the owner's file.
  */
 final class ArchiveOwner {
-    private static final String FILE = ArchiveOwnerFile.NAME;
-
     private ArchiveOwner() {}
 
     /** The text of the owner's file for a store. */
@@ -43,23 +41,25 @@ final class ArchiveOwner {
                             .formatted(
                                     directory.describe(""),
                                     owner.strip(),
-                                    directory.describe(FILE),
+                                    directory.describe(ArchiveOwnerFile.NAME),
                                     remedy));
         }
     }
 
     /** Null if there is none, or a crash has cut its file. */
     private static @Nullable String read(Device directory) throws IOException {
-        if (!directory.exists(FILE)) {
+        if (!directory.exists(ArchiveOwnerFile.NAME)) {
             return null;
         }
-        String text = new String(AtomicFile.read(directory, FILE), StandardCharsets.UTF_8);
+        String text =
+                new String(
+                        AtomicFile.read(directory, ArchiveOwnerFile.NAME), StandardCharsets.UTF_8);
         return text.endsWith("\n") && text.indexOf(0) < 0 ? text : null;
     }
 
     private static void write(Device directory, String owner) throws IOException {
-        directory.delete(FILE);
-        try (DeviceFile file = directory.create(FILE)) {
+        directory.delete(ArchiveOwnerFile.NAME);
+        try (DeviceFile file = directory.create(ArchiveOwnerFile.NAME)) {
             file.write(ByteBuffer.wrap(owner.getBytes(StandardCharsets.UTF_8)), 0);
             file.sync();
         }

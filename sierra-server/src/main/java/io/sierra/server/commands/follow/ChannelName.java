@@ -107,17 +107,14 @@ public sealed interface ChannelName {
     private static ChannelName partitions(ChannelOptions options, KeyRule keyRule) {
         byte[] selector =
                 options.name().substring(PARTITION.length()).getBytes(StandardCharsets.UTF_8);
-        PartitionSet partitions = PartitionSetText.parse(selector);
+        ParsedPartitions partitions = ParsedPartitions.of(selector, keyRule);
         if (partitions == null) {
-            partitions = PartitionSetText.parse(TagKeys.replaceIn(selector));
-            Failure problem = TagKeys.problemWith(keyRule);
-            if (partitions != null && problem != null) {
-                return refused(options, problem);
-            }
+            return refused(options, "expected " + PartitionSetText.FORM);
         }
-        return partitions == null
-                ? refused(options, "expected " + PartitionSetText.FORM)
-                : new Events(subscribe(partitions, options));
+        Failure problem = partitions.tagProblem();
+        return problem != null
+                ? refused(options, problem)
+                : new Events(subscribe(partitions.set(), options));
     }
 
     /** Whether all events are meant; {@code ?} cannot belong to that name, so options follow it. */

@@ -13,7 +13,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.OptionWords;
 import io.sierra.server.commands.PartitionSetText;
 import io.sierra.server.commands.Words;
-import io.sierra.server.commands.internal.TagKeys;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.text.UnsignedNumber;
 import java.util.ArrayList;
@@ -66,21 +65,20 @@ final class SubscribeWords {
 
     SubscribePartitions takePartitions() {
         byte[] word = words.peekWord();
-        PartitionSet partitions = word == null ? null : PartitionSetText.parse(word);
-        if (partitions == null && word != null) {
-            partitions = PartitionSetText.parse(TagKeys.replaceIn(word));
-            Failure problem = TagKeys.problemWith(words.options().keyRule().get());
-            if (partitions != null && problem != null) {
-                throw new RefusedException(problem);
-            }
-        }
+        ParsedPartitions partitions =
+                word == null ? null : ParsedPartitions.of(word, words.options().keyRule().get());
         if (partitions == null) {
             throw words.unexpected(PartitionSetText.FORM);
+        }
+        Failure problem = partitions.tagProblem();
+        if (problem != null) {
+            throw new RefusedException(problem);
         }
         words.skip();
         takePartitionStarts();
         takeWindowAndOptions();
-        return new SubscribePartitions(partitions, partitionStarts, otherwise, window, options);
+        return new SubscribePartitions(
+                partitions.set(), partitionStarts, otherwise, window, options);
     }
 
     /** Takes a mandatory {@code FROM …}, for all partitions. */

@@ -139,9 +139,7 @@ public final class ConfigCommand extends ImmediateCommand {
         settings.put(SLOWER_THAN, Long.toString(frontEnd.slowLog().slowerThanMicros()));
         settings.put(MAX_LENGTH, Integer.toString(frontEnd.slowLog().maxLength()));
         settings.putAll(client.commands().settings().byKey());
-        settings.replace(
-                "slowlog.slower_than_us", Long.toString(frontEnd.slowLog().slowerThanMicros()));
-        settings.replace("slowlog.max_length", Integer.toString(frontEnd.slowLog().maxLength()));
+        REDIS_NAMES.forEach((key, redisName) -> settings.replace(key, settings.get(redisName)));
         return settings;
     }
 }
