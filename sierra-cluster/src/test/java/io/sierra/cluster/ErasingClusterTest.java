@@ -161,11 +161,15 @@ final class ErasingClusterTest {
         cluster.start(1);
         LocalNode full = cluster.start(2, disk);
         append(full, SECRET, idOfAnotherPartition(full)); // answered when its own copy has it
-        TestCluster.await(
-                "all nodes vote",
-                () ->
-                        Objects.requireNonNull(full.clusterStatus()).partitions().stream()
-                                .allMatch(partition -> partition.voters().size() == NODES));
+        // A node asks another one to catch up only on the partitions that it knows it to vote in.
+        for (int i = 0; i < NODES; i++) {
+            LocalNode node = cluster.node(i);
+            TestCluster.await(
+                    "node " + i + " knows all voters",
+                    () ->
+                            Objects.requireNonNull(node.clusterStatus()).partitions().stream()
+                                    .allMatch(partition -> partition.voters().size() == NODES));
+        }
         disk.setUsableBytes(0);
         // Not erased, and longer than the reserve: the order waits behind one of them.
         NewEvent filler =
@@ -177,10 +181,13 @@ final class ErasingClusterTest {
                         NewEvent.NOW,
                         new byte[0],
                         new byte[100_000]);
-        while (full.stall().isEmpty()) {
+        // The last one follows the stall, so that the full node cannot have stored it.
+        boolean wasStalled;
+        do {
+            wasStalled = !full.stall().isEmpty();
             assertThat(TestCluster.append(cluster.node(0), CUSTOMER.defaultPartitionKey(), filler))
                     .isInstanceOf(AppendResult.Appended.class);
-        }
+        } while (!wasStalled);
     }
 
     @Test
