@@ -18,6 +18,7 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.sierra.cluster.LocalNode;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
@@ -75,6 +76,41 @@ final class ArchitectureTest {
             sees("storage", "protocol.id", "protocol.version", "protocol.event", "protocol.reply");
 
     @ArchTest static final ArchRule cluster = sees("cluster", "storage", "protocol");
+
+    /**
+     * The package {@code cluster} holds two layers that the released API keeps together: LocalNode,
+     * above the write path, and the types that the write path uses, below it.
+     */
+    @ArchTest
+    static final ArchRule onlyLocalNodeUsesTheWritePath =
+            noClasses()
+                    .that(DescribedPredicate.not(belongToAnyOf(LocalNode.class)))
+                    .and()
+                    .resideOutsideOfPackage("io.sierra.cluster.writers..")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage("io.sierra.cluster.writers..");
+
+    @ArchTest
+    static final ArchRule noClusterClassUsesLocalNode =
+            noClasses()
+                    .that(DescribedPredicate.not(belongToAnyOf(LocalNode.class)))
+                    .and()
+                    .resideInAPackage("io.sierra.cluster..")
+                    .should()
+                    .dependOnClassesThat(belongToAnyOf(LocalNode.class));
+
+    /** Reads the sources, because an import that only Javadoc uses is not in the class file. */
+    @ArchTest
+    static void noClusterSourceImportsLocalNode(JavaClasses classes) throws IOException {
+        try (Stream<Path> files = Files.walk(Path.of("../sierra-cluster/src/main/java"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                assertThat(Files.readString(file))
+                        .as(file.toString())
+                        .doesNotContain(LocalNode.class.getName());
+            }
+        }
+    }
 
     @ArchTest static final ArchRule netty = staysIn("server", "io.netty..");
     @ArchTest static final ArchRule picocli = staysIn("server.cli", "picocli..");

@@ -4,7 +4,6 @@ import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ConsistentSnapshot;
 import io.sierra.cluster.LatestEnd;
-import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.NodeOptions;
@@ -106,7 +105,7 @@ public interface Writers extends AutoCloseable {
     /** Sets the listener for a layout with which this node could join others, until it has it. */
     default void onOtherLayout(Consumer<Hello.Layout> listener) {}
 
-    /** See {@link LocalNode#letOthersLead}. */
+    /** Transfers the leaderships of this node to other nodes, as far as possible. Blocks. */
     void letOthersLead();
 
     /** Finishes accepted requests. The store may be closed then. */
