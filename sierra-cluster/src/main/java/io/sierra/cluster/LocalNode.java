@@ -229,13 +229,31 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void findLatestEnd(int partitionId, LatestEnd receiver) {
+    public void readIndex(int partitionId, LatestEnd receiver) {
         writers.findLatestEnd(partitionId, receiver);
     }
 
+    /**
+     * @deprecated Use {@link #readIndex}.
+     */
+    @Deprecated
+    @Override
+    public void findLatestEnd(int partitionId, LatestEnd receiver) {
+        readIndex(partitionId, receiver);
+    }
+
+    @Override
+    public void awaitVisibleOnAllNodes(int partitionId, long end) {
+        writers.showEverywhere(partitionId, end);
+    }
+
+    /**
+     * @deprecated Use {@link #awaitVisibleOnAllNodes}.
+     */
+    @Deprecated
     @Override
     public void showEverywhere(int partitionId, long end) {
-        writers.showEverywhere(partitionId, end);
+        awaitVisibleOnAllNodes(partitionId, end);
     }
 
     @Override
@@ -244,8 +262,17 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public ConsistentSnapshot cut() throws IOException {
+    public ConsistentSnapshot consistentSnapshot() throws IOException {
         return writers.cut();
+    }
+
+    /**
+     * @deprecated Use {@link #consistentSnapshot}.
+     */
+    @Deprecated
+    @Override
+    public ConsistentSnapshot cut() throws IOException {
+        return consistentSnapshot();
     }
 
     @Override
@@ -551,8 +578,16 @@ public final class LocalNode implements Node {
      * Hands leaderships over to other nodes, as far as possible, and goes on to answer: clients
      * that are sent away after that find leaders elsewhere at once.
      */
-    public void letOthersLead() {
+    public void transferLeadership() {
         writers.letOthersLead();
+    }
+
+    /**
+     * @deprecated Use {@link #transferLeadership}.
+     */
+    @Deprecated
+    public void letOthersLead() {
+        transferLeadership();
     }
 
     @Override

@@ -74,14 +74,25 @@ public interface Node extends AutoCloseable {
     NodeStatus status();
 
     /**
-     * Whether its readers see all that is confirmed anywhere. If not, {@link #findLatestEnd} finds
-     * the end of a partition.
+     * Whether its readers see all that is confirmed anywhere. If not, {@link #readIndex} finds the
+     * end of a partition.
      */
     default boolean seesLatest() {
         return true;
     }
 
-    /** Finds the latest end of a partition, and lets readers here see up to it. Never blocks. */
+    /**
+     * Performs a read-index request: finds the latest committed end of a partition, and lets local
+     * readers see up to that end. Never blocks.
+     */
+    default void readIndex(int partitionId, LatestEnd receiver) {
+        findLatestEnd(partitionId, receiver);
+    }
+
+    /**
+     * @deprecated Use {@link #readIndex}.
+     */
+    @Deprecated
     default void findLatestEnd(int partitionId, LatestEnd receiver) {
         receiver.found(reader().watermark(partitionId), null);
     }
@@ -96,7 +107,7 @@ public interface Node extends AutoCloseable {
             return null;
         }
         CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
-        findLatestEnd(partitionId, (_, failure) -> found.complete(failure));
+        readIndex(partitionId, (_, failure) -> found.complete(failure));
         return found.join();
     }
 
@@ -106,11 +117,19 @@ public interface Node extends AutoCloseable {
      *
      * @param end exclusive
      */
+    default void awaitVisibleOnAllNodes(int partitionId, long end) {
+        showEverywhere(partitionId, end);
+    }
+
+    /**
+     * @deprecated Use {@link #awaitVisibleOnAllNodes}.
+     */
+    @Deprecated
     default void showEverywhere(int partitionId, long end) {}
 
     /**
      * Adds somebody who has to catch up with a partition before another node's {@link
-     * #showEverywhere} ends.
+     * #awaitVisibleOnAllNodes} ends.
      *
      * @param follower takes the id of the partition; may block
      */
@@ -121,6 +140,14 @@ public interface Node extends AutoCloseable {
      *
      * @throws IOException if that cannot be known now; the message says why
      */
+    default ConsistentSnapshot consistentSnapshot() throws IOException {
+        return cut();
+    }
+
+    /**
+     * @deprecated Use {@link #consistentSnapshot}.
+     */
+    @Deprecated
     default ConsistentSnapshot cut() throws IOException {
         throw new IOException("this node does not support backups");
     }

@@ -174,7 +174,7 @@ final class ClusterTest {
     }
 
     @Test
-    void findLatestEnd_atANodeThatHasNotHeardYet_tellsWhatIsConfirmed() throws Exception {
+    void readIndex_atANodeThatHasNotHeardYet_tellsWhatIsConfirmed() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             for (int i = 0; i < 30; i++) {
@@ -182,7 +182,7 @@ final class ClusterTest {
                 int partitionId = ((AppendResult.Appended) result).partitionId();
                 LocalNode other = cluster.node((i + 1) % 3);
                 CompletableFuture<Long> found = new CompletableFuture<>();
-                other.findLatestEnd(partitionId, (end, _) -> found.complete(end));
+                other.readIndex(partitionId, (end, _) -> found.complete(end));
                 assertThat(found.get(10, TimeUnit.SECONDS)).isEqualTo(i + 1);
                 assertThat(other.reader().watermark(partitionId)).isEqualTo(i + 1);
             }

@@ -218,7 +218,7 @@ final class ErasingClusterTest {
             int partitionId = eraser.partitioning().partitionOf(CUSTOMER.defaultPartitionKey());
 
             eraseAll(eraser);
-            eraser.showEverywhere(partitionId, eraser.reader().watermark(partitionId));
+            eraser.awaitVisibleOnAllNodes(partitionId, eraser.reader().watermark(partitionId));
 
             EventReader reader = cluster.node(2).reader();
             TestCluster.await( // soon, if a busy machine has kept the node silent

@@ -35,7 +35,7 @@ final class ReadBarrier {
         followers.add(follower);
     }
 
-    /** See {@link Node#showEverywhere}. */
+    /** See {@link Node#awaitVisibleOnAllNodes}. */
     void showOn(List<Integer> nodes, int partitionId, long end) {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             nodes.forEach(node -> threads.execute(() -> remote.showOn(node, partitionId, end)));

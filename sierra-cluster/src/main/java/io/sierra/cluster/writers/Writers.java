@@ -68,16 +68,16 @@ public interface Writers extends AutoCloseable {
     /** Appends that wait for the thread of a bucket. */
     int queued(int bucketId);
 
-    /** See {@link Node#findLatestEnd}. */
+    /** See {@link Node#readIndex}. */
     void findLatestEnd(int partitionId, LatestEnd receiver);
 
-    /** See {@link Node#showEverywhere}. */
+    /** See {@link Node#awaitVisibleOnAllNodes}. */
     default void showEverywhere(int partitionId, long end) {}
 
     /** See {@link Node#onShow}. */
     default void onShow(IntConsumer follower) {}
 
-    /** See {@link Node#cut}. */
+    /** See {@link Node#consistentSnapshot}. */
     ConsistentSnapshot cut() throws IOException;
 
     /** See {@link Node#resize}. */

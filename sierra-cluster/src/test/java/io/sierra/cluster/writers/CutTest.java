@@ -71,7 +71,7 @@ final class CutTest {
                 int before = chains.getFirst().size();
                 TestCluster.await("clients go on", () -> chains.getFirst().size() > before + 20);
                 List<Integer> acknowledged = chains.stream().map(List::size).toList();
-                ConsistentSnapshot cut = cluster.node(i % NODES).cut();
+                ConsistentSnapshot cut = cluster.node(i % NODES).consistentSnapshot();
                 cuts.add(cut);
                 for (int client = 0; client < CLIENTS; client++) {
                     int size = acknowledged.get(client);
@@ -104,7 +104,7 @@ final class CutTest {
     @Test
     void cut_ofALoneNode_isWhatItHas() throws IOException {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
-            ConsistentSnapshot cut = node.cut();
+            ConsistentSnapshot cut = node.consistentSnapshot();
             assertThat(cut.isOfOneInstant()).isTrue();
             assertThat(cut.ends()).hasSize(node.partitioning().partitionCount()).containsOnly(0L);
         }

@@ -164,7 +164,7 @@ final class StoredUsers implements UserStore {
     /** Asks other nodes for the end: this one may lack changes, or a copy of the partition. */
     private void askOthers() {
         CompletableFuture<Boolean> found = new CompletableFuture<>();
-        node.findLatestEnd(partitionId, (_, failure) -> found.complete(failure == null));
+        node.readIndex(partitionId, (_, failure) -> found.complete(failure == null));
         boolean goesOn = true;
         while (goesOn && !found.isDone()) {
             goesOn = pause(PAUSE_MILLIS / 10);
@@ -333,7 +333,7 @@ final class StoredUsers implements UserStore {
     private boolean write(String eventName, Change change) throws RuleException {
         boolean isWritten = writeHere(eventName, change);
         // Without the lock: another node may wait for this one in the same way.
-        node.showEverywhere(partitionId, node.reader().watermark(partitionId));
+        node.awaitVisibleOnAllNodes(partitionId, node.reader().watermark(partitionId));
         return isWritten;
     }
 

@@ -185,7 +185,7 @@ final class NodeLauncher implements ServerLauncher {
             if (admin != null) {
                 admin.close(); // uses both of the others
             }
-            node.letOthersLead();
+            node.transferLeadership();
             // Order matters: accepted commands are answered first, then made durable.
             server.close();
             node.close();

@@ -50,7 +50,7 @@ final class LatestStart {
         Search begun = new Search(partitionIds.length);
         search = begun;
         for (int id : partitionIds) {
-            node.findLatestEnd(id, (_, _) -> begun.tell());
+            node.readIndex(id, (_, _) -> begun.tell());
         }
         var _ = connection.eventLoop().schedule(begun::end, PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }

@@ -291,7 +291,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         replies.add(read);
         reads.onRead(read, isOfOne ? visibleEnd(partitionId, hidden) : 0);
         if (asksLeader) {
-            node.findLatestEnd(
+            node.readIndex(
                     partitionId,
                     (end, unknown) -> {
                         completions.completed(new FoundEnd(read, end, unknown));

@@ -50,7 +50,7 @@ public final class EventCounter {
 
     private void ask(int partitionId) {
         if (node.failureOf(partitionId) == null && asked.add(partitionId)) {
-            node.findLatestEnd(
+            node.readIndex(
                     partitionId,
                     (end, failure) -> {
                         if (failure == null) {

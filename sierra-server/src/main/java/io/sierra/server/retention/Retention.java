@@ -144,7 +144,7 @@ public final class Retention implements AutoCloseable {
             throws IOException, RetentionException {
         stored.change(eventName, state -> state.with(change.apply(state.rules())), user);
         int partitionId = stored.partitionId();
-        node.showEverywhere(partitionId, node.reader().watermark(partitionId));
+        node.awaitVisibleOnAllNodes(partitionId, node.reader().watermark(partitionId));
         onShow(partitionId);
     }
 

@@ -104,10 +104,10 @@ public final class FakeNode implements Node {
     }
 
     @Override
-    public void findLatestEnd(int partitionId, LatestEnd receiver) {
+    public void readIndex(int partitionId, LatestEnd receiver) {
         ObjIntConsumer<LatestEnd> asked = leaders;
         if (asked == null) {
-            Node.super.findLatestEnd(partitionId, receiver);
+            Node.super.readIndex(partitionId, receiver);
         } else {
             asked.accept(receiver, partitionId);
         }

@@ -108,7 +108,7 @@ public record StreamOrder(
                         Stored stored = store(client.node(), user, maker);
                         if (stored != null) {
                             client.node()
-                                    .showEverywhere(
+                                    .awaitVisibleOnAllNodes(
                                             stored.partitionId, stored.partitionSequence + 1);
                         }
                         if (stored != null && eventName.equals(Expiry.Trim.EVENT_NAME)) {

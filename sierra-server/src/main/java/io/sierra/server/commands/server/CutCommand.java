@@ -104,7 +104,7 @@ public final class CutCommand extends ImmediateCommand {
     /** Finds the cut, for which it asks other nodes. */
     private static Runnable find(Client client) {
         try {
-            ConsistentSnapshot cut = client.node().cut();
+            ConsistentSnapshot cut = client.node().consistentSnapshot();
             return () -> write(cut, client);
         } catch (IOException | RuntimeException e) {
             String problem = "TRYAGAIN " + e.getMessage();
