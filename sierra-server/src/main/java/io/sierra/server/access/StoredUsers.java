@@ -1,17 +1,13 @@
 package io.sierra.server.access;
 
-import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
-import io.sierra.protocol.command.Command;
-import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.AppendResult.Appended;
-import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.internal.SystemStream;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.internal.PeriodicTask;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.PartitionUnreachableException;
@@ -48,24 +44,21 @@ final class StoredUsers implements UserStore {
     private static final String SET = "UserSet";
     private static final String DELETED = "UserDeleted";
 
-    /** Pause between two looks for changes of which no other node has told this one. */
-    private static final long PAUSE_MILLIS = 200;
+    /** How often to poll for changes that no other node has announced. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** Attempts to write a change while other nodes write theirs. */
-    private static final int MAX_ATTEMPTS = 100;
-
-    private static final long FAREWELL_MILLIS = 5_000;
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
 
     private final Node node;
+    private final SystemStream<RuleException> stream;
     private final int partitionId;
     private final UserLines lines;
     private final UserRules rules;
     private final Accounts accounts;
     private final byte @Nullable [] defaultPassword;
     private final @Nullable Path copy;
-    private final Thread follower;
+    private final PeriodicTask poller;
     private final CountDownLatch known = new CountDownLatch(1);
-    private final CountDownLatch closed = new CountDownLatch(1);
 
     /** Whether the stream has been read once up to its end of that time. */
     @Published private volatile boolean hasRead;
@@ -77,9 +70,6 @@ final class StoredUsers implements UserStore {
 
     /** Value of {@link #nextVersion} when the accounts were last updated. */
     private long shownVersion;
-
-    /** End of the partition when it was last looked at. */
-    private long lookedAt = -1;
 
     private boolean hasSaid;
 
@@ -96,20 +86,28 @@ final class StoredUsers implements UserStore {
             byte @Nullable [] defaultPassword,
             @Nullable Path copy) {
         this.node = node;
-        this.partitionId = node.partitioning().partitionOf(STREAM.defaultPartitionKey());
+        this.stream =
+                new SystemStream<>(
+                        node,
+                        STREAM,
+                        STREAM.defaultPartitionKey(),
+                        RETRY_BACKOFF,
+                        StoredUsers::toException);
+        this.partitionId = stream.partitionId();
         this.lines = new UserLines(catalog);
         this.rules = new UserRules(catalog);
         this.accounts = accounts;
         this.defaultPassword = defaultPassword;
         this.copy = copy;
         this.users = lines.none();
+        this.poller = new PeriodicTask("sierra-users", POLL_INTERVAL, this::poll);
         publish();
         readCopy();
         if (node.seesLatest()) {
             tryRefresh();
         }
         node.onShow(this::onShow);
-        follower = Thread.ofPlatform().daemon().name("sierra-users").start(this::follow);
+        poller.start();
     }
 
     /** Whether this is the id of the stream, given {@code length} bytes of {@code streamId}. */
@@ -133,15 +131,11 @@ final class StoredUsers implements UserStore {
         }
     }
 
-    private void follow() {
-        boolean goesOn = true;
-        while (goesOn) {
-            if (hasRead || node.seesLatest()) {
-                tryRefresh();
-            } else {
-                askOthers();
-            }
-            goesOn = pause(PAUSE_MILLIS);
+    private void poll() {
+        if (hasRead || node.seesLatest()) {
+            tryRefresh();
+        } else {
+            askOthers();
         }
     }
 
@@ -151,23 +145,13 @@ final class StoredUsers implements UserStore {
         }
     }
 
-    /** Waits without interrupts, which would close files of the store. False once closed. */
-    private boolean pause(long millis) {
-        try {
-            return !closed.await(millis, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
-    }
-
     /** Asks other nodes for the end: this one may lack changes, or a copy of the partition. */
     private void askOthers() {
         CompletableFuture<Boolean> found = new CompletableFuture<>();
         node.readIndex(partitionId, (_, failure) -> found.complete(failure == null));
         boolean goesOn = true;
         while (goesOn && !found.isDone()) {
-            goesOn = pause(PAUSE_MILLIS / 10);
+            goesOn = poller.sleep(RETRY_BACKOFF);
         }
         if (found.getNow(false)) {
             tryRefresh();
@@ -182,7 +166,7 @@ final class StoredUsers implements UserStore {
         } catch (PartitionLoadingException | PartitionUnreachableException _) {
             // The partition reports this to everybody who reads there.
         } catch (IOException | RuntimeException e) {
-            if (!hasSaid && closed.getCount() > 0) {
+            if (!hasSaid && !poller.isStopped()) {
                 LOG.warn("cannot read changes to the user accounts: {}", e.toString());
             }
             hasSaid = true;
@@ -191,21 +175,9 @@ final class StoredUsers implements UserStore {
 
     private void refresh() throws IOException {
         assert Thread.holdsLock(this);
-        long end = node.reader().watermark(partitionId);
-        if (end == lookedAt) {
+        if (!stream.refresh(node.reader(), this::readNewEvents)) {
             return;
         }
-        var _ =
-                node.reader()
-                        .scanStream(
-                                STREAM,
-                                STREAM.defaultPartitionKey(),
-                                nextVersion,
-                                Long.MAX_VALUE,
-                                Long.MAX_VALUE,
-                                end,
-                                this::onEvent);
-        lookedAt = end;
         if (nextVersion > shownVersion || !hasRead) {
             shownVersion = nextVersion;
             boolean isStartup = !hasRead;
@@ -217,6 +189,19 @@ final class StoredUsers implements UserStore {
             known.countDown();
             writeCopy();
         }
+    }
+
+    private void readNewEvents(long watermark) throws IOException {
+        var _ =
+                node.reader()
+                        .scanStream(
+                                STREAM,
+                                STREAM.defaultPartitionKey(),
+                                nextVersion,
+                                Long.MAX_VALUE,
+                                Long.MAX_VALUE,
+                                watermark,
+                                this::onEvent);
     }
 
     private boolean onEvent(EventView event) {
@@ -339,54 +324,33 @@ final class StoredUsers implements UserStore {
 
     /** Appends an event if one is needed; returns whether it was. */
     private synchronized boolean writeHere(String eventName, Change change) throws RuleException {
-        for (int i = 0; i < MAX_ATTEMPTS; i++) {
-            catchUp();
-            String text = change.text();
-            Failure failure = text == null ? null : append(eventName, text);
-            if (failure == null) {
-                catchUp();
-                return text != null;
-            }
-            if (!(failure instanceof Failure.WrongExpectedVersion)) {
-                throw new RuleException("Users cannot be changed now: " + ErrorReplies.of(failure));
-            }
-            var _ = pause(PAUSE_MILLIS / 10); // the event of another node arrives any moment
-        }
-        throw new RuleException("Another client is changing the user accounts, try again");
-    }
-
-    private void catchUp() throws RuleException {
         if (!hasRead) {
             throw new RuleException("This node has not loaded the user accounts yet, try again");
         }
         try {
+            boolean isWritten =
+                    stream.compareAndAppend(() -> {
+                        refresh();
+                        String text = change.text();
+                        return text == null
+                                ? null
+                                : new SystemStream.Change(
+                                        eventName,
+                                        text.getBytes(StandardCharsets.UTF_8),
+                                        nextVersion - 1);
+                    });
             refresh();
+            return isWritten;
         } catch (IOException e) {
             throw new RuleException("Users cannot be read now: " + e.getMessage());
         }
     }
 
-    /** Appends an event; returns why it was refused, or null. */
-    private @Nullable Failure append(String eventName, String payload) {
-        ExpectedVersion expected =
-                nextVersion == 0
-                        ? new ExpectedVersion.Empty()
-                        : new ExpectedVersion.Exactly(nextVersion - 1);
-        Command.Append command =
-                new Command.Append(
-                        STREAM.defaultPartitionKey(),
-                        new NewEvent(
-                                STREAM,
-                                eventName.getBytes(StandardCharsets.UTF_8),
-                                /* id= */ null,
-                                expected,
-                                NewEvent.NOW,
-                                payload.getBytes(StandardCharsets.UTF_8),
-                                /* metadata= */ new byte[] {}));
-        return switch (BlockingAppend.to(node, command)) {
-            case Appended _ -> null;
-            case Refused(var failure) -> failure;
-        };
+    private static RuleException toException(Failure failure) {
+        return new RuleException(
+                failure instanceof Failure.WrongExpectedVersion
+                        ? "Another client is changing the user accounts, try again"
+                        : "Users cannot be changed now: " + ErrorReplies.of(failure));
     }
 
     @Override
@@ -407,11 +371,6 @@ final class StoredUsers implements UserStore {
 
     @Override
     public void close() {
-        closed.countDown();
-        try {
-            var _ = follower.join(Duration.ofMillis(FAREWELL_MILLIS)); // the store is closed next
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        var _ = poller.stop(); // the store is closed next
     }
 }

@@ -1,22 +1,18 @@
 package io.sierra.server.groups;
 
-import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
-import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.EventSelection;
-import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.AppendResult.Appended;
-import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.internal.SystemStream;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -40,18 +36,12 @@ final class GroupStream {
     private static final EventSelection STATES =
             new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, NAMES);
 
-    /** Attempts to write a change while other nodes write theirs. */
-    static final int MAX_ATTEMPTS = 100;
-
-    private static final long PAUSE_MILLIS = 10;
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(10);
     private static final long NONE = -1;
 
     private final Node node;
     private final StreamId streamId;
-    private final int partitionId;
-
-    /** End of the partition when it was last looked at. */
-    private long lookedAt = NONE;
+    private final SystemStream<GroupException> stream;
 
     private long version = NONE;
     private @Nullable Group group;
@@ -59,11 +49,17 @@ final class GroupStream {
     GroupStream(Node node, StreamId streamId) {
         this.node = node;
         this.streamId = streamId;
-        this.partitionId = node.partitioning().partitionOf(streamId.defaultPartitionKey());
+        this.stream =
+                new SystemStream<>(
+                        node,
+                        streamId,
+                        streamId.defaultPartitionKey(),
+                        RETRY_BACKOFF,
+                        GroupStream::toException);
     }
 
     int partitionId() {
-        return partitionId;
+        return stream.partitionId();
     }
 
     /**
@@ -94,7 +90,7 @@ final class GroupStream {
 
     /** Asks other nodes for the end of the partition, which this one may not have heard of. */
     void findLatest() throws GroupException {
-        findLatest(node, partitionId);
+        findLatest(node, partitionId());
     }
 
     static void findLatest(Node node, int partitionId) throws GroupException {
@@ -110,16 +106,15 @@ final class GroupStream {
     }
 
     void refresh(EventReader reader) throws IOException {
-        long end = reader.watermark(partitionId);
-        if (end == lookedAt) {
-            return;
-        }
+        var _ = stream.refresh(reader, watermark -> load(reader, watermark));
+    }
+
+    private void load(EventReader reader, long end) throws IOException {
         long last = reader.streamVersion(streamId, streamId.defaultPartitionKey(), end);
         if (last > version) { // readers may not see yet what was written here
             readNewest(reader, last, end);
             version = last;
         }
-        lookedAt = end;
     }
 
     /** Takes the newest state up to a version. Clients may have appended other events behind it. */
@@ -183,60 +178,50 @@ final class GroupStream {
      * @param change returns what it is given if there is nothing to change
      */
     void change(UnaryOperator<Group> change) throws GroupException, IOException {
-        for (int i = 0; i < MAX_ATTEMPTS; i++) {
-            refresh();
-            Group known = group;
-            Group next = known == null ? null : change.apply(known);
-            if (next == null || next.equals(known) || wrote(next)) {
-                return;
-            }
-        }
-        throw tooManyChanges();
+        var _ =
+                stream.compareAndAppend(() -> {
+                    refresh();
+                    Group known = group;
+                    Group next = known == null ? null : change.apply(known);
+                    return next == null || next.equals(known) ? null : changeTo(next);
+                });
     }
 
-    /**
-     * Writes a state that rests on {@link #group}, or null: there is no group any more.
-     *
-     * @return false if somebody else was faster
-     */
-    boolean wrote(@Nullable Group changed) throws GroupException {
-        Failure failure = write(changed);
-        if (failure != null && !(failure instanceof Failure.WrongExpectedVersion)) {
-            throw new GroupException(failure);
-        }
-        if (failure != null) {
-            try {
-                Thread.sleep(PAUSE_MILLIS); // the other event arrives here any moment
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-            }
-        }
-        return failure == null;
+    /** Computes the next state of a group. Called again after a concurrent change. */
+    interface Transition {
+        /** Returns the state that follows {@code current}, which is null if there is no group. */
+        Group apply(@Nullable Group current) throws GroupException, IOException;
     }
 
-    static GroupException tooManyChanges() {
-        return new GroupException(
-                "TRYAGAIN the consumer group is being changed concurrently, try again");
+    /** Stores a new state, and thereby creates the group if it does not exist. */
+    void createOrChange(Transition transition) throws GroupException, IOException {
+        var _ =
+                stream.compareAndAppend(() -> {
+                    refresh();
+                    return changeTo(transition.apply(group));
+                });
     }
 
-    private @Nullable Failure write(@Nullable Group changed) {
-        NewEvent event =
-                new NewEvent(
-                        streamId,
-                        changed == null ? DELETED : CHANGED,
-                        /* id= */ null,
-                        version == NONE ? ExpectedVersion.empty() : ExpectedVersion.at(version),
-                        NewEvent.NOW,
-                        changed == null ? new byte[0] : GroupText.write(changed),
-                        /* metadata= */ new byte[0]);
-        Command.Append command = new Command.Append(streamId.defaultPartitionKey(), event);
-        return switch (BlockingAppend.to(node, command)) {
-            case Appended appended -> {
-                version = appended.events().getFirst().streamVersion();
-                group = changed;
-                yield null;
-            }
-            case Refused(var failure) -> failure;
-        };
+    /** Deletes the group. Throws, without a retry, if the group changed since the last refresh. */
+    void delete() throws GroupException, IOException {
+        var _ = stream.compareAndAppend(/* maxAttempts= */ 1, () -> changeTo(null));
+    }
+
+    private SystemStream.Change changeTo(@Nullable Group next) {
+        return new SystemStream.Change(
+                next == null ? OwnEvents.GROUP_DELETED : OwnEvents.GROUP_CHANGED,
+                next == null ? new byte[0] : GroupText.write(next),
+                version,
+                appendedVersion -> {
+                    version = appendedVersion;
+                    group = next;
+                });
+    }
+
+    private static GroupException toException(Failure failure) {
+        return failure instanceof Failure.WrongExpectedVersion
+                ? new GroupException(
+                        "TRYAGAIN the consumer group is being changed concurrently, try again")
+                : new GroupException(failure);
     }
 }

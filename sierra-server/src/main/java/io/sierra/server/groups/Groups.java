@@ -247,9 +247,7 @@ public final class Groups implements AutoCloseable {
                     "ERR group '%s' has %d members: end their subscriptions first"
                             .formatted(name, group.members().size()));
         }
-        if (!stream.wrote(null)) {
-            throw GroupStream.tooManyChanges();
-        }
+        stream.delete();
     }
 
     /** The group without members whose node is gone; null if there is no group. */

@@ -139,9 +139,7 @@ final class LocalGroup {
     void join(GroupMember member, Groups.Start start) throws GroupException, IOException {
         leaving.put(member.id(), member); // an append that fails may be stored even so
         stream.findLatest();
-        for (int i = 0; i < GroupStream.MAX_ATTEMPTS; i++) {
-            stream.refresh();
-            Group known = stream.group();
+        stream.createOrChange(known -> {
             Group group =
                     known == null
                             ? Group.startingAt(
@@ -153,13 +151,10 @@ final class LocalGroup {
                                 + " STREAMPREFIX; this group uses "
                                 + group.filter());
             }
-            if (stream.wrote(group.with(presence.stateOf(member), member.filter()))) {
-                members.put(member.id(), member);
-                leaving.remove(member.id());
-                return;
-            }
-        }
-        throw GroupStream.tooManyChanges();
+            return group.with(presence.stateOf(member), member.filter());
+        });
+        members.put(member.id(), member);
+        leaving.remove(member.id());
     }
 
     /** Whether there are no members, the store knows it, and nobody asks for anything. */

@@ -10,7 +10,9 @@ import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.Features;
 import io.sierra.storage.age.ClockWatch;
 import io.sierra.storage.age.SegmentAges;
+import io.sierra.storage.internal.PeriodicTask;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -48,13 +50,13 @@ public final class Retention implements AutoCloseable {
     private final EventLimits limits;
     private final GroupStates groups;
     private final Wishes wishes;
-    private final Worker worker;
+    private final PeriodicTask worker;
 
     /** Null if the node has no segments. */
     private final @Nullable DayLimits days;
 
     /** Thread of the rules by days, whose work may take long. */
-    private final Worker daysWorker;
+    private final PeriodicTask daysWorker;
 
     /** Whether that thread has read the latest rules once; for it alone. */
     private boolean knowsDays;
@@ -89,17 +91,28 @@ public final class Retention implements AutoCloseable {
         this.groups =
                 new GroupStates(
                         node, orders, trims, options.pause().multipliedBy(PAUSES_FOR_GROUPS));
-        this.worker =
-                new Worker("sierra-retention", options.pause(), this::step, this::storeCounts);
+        this.worker = newTask("sierra-retention", options.pause(), this::step, this::storeCounts);
         this.wishes = new Wishes(node, stored, orders, trims);
         this.daysWorker =
-                new Worker("sierra-retention-days", options.pause(), this::stepDays, () -> false);
+                newTask("sierra-retention-days", options.pause(), this::stepDays, () -> false);
         SegmentAges ages = node.ages();
         this.days =
                 ages == null
                         ? null
                         : new DayLimits(
-                                node, ages, orders, new Trims(node, workers), daysWorker::rest);
+                                node, ages, orders, new Trims(node, workers), daysWorker::throttle);
+    }
+
+    private static PeriodicTask newTask(
+            String threadName, Duration interval, Failures.Step step, Failures.Step finalStep) {
+        StepFailureLogger logger = new StepFailureLogger();
+        return new PeriodicTask(
+                threadName,
+                interval,
+                () -> logger.attempt(step),
+                () -> {
+                    var _ = logger.attempt(finalStep);
+                });
     }
 
     /** Starts the threads. To be called once. */
@@ -236,13 +249,23 @@ public final class Retention implements AutoCloseable {
      *
      * @return false if the stream has no rule {@code ASKED}, and so nothing goes
      */
-    public boolean wish(StreamId streamId, PartitionKey key, Wish wish) {
+    public boolean requestTrim(StreamId streamId, PartitionKey key, Wish wish) {
         Rule rule = stored.rules().of(streamId);
         boolean isAllowed = rule != null && rule.keep() == Rule.Keep.ASKED;
         if (isAllowed) {
             wishes.add(new KeyedStream(streamId, key), wish);
         }
         return isAllowed;
+    }
+
+    /**
+     * Requests a deferred trim.
+     *
+     * @deprecated Use {@link #requestTrim}.
+     */
+    @Deprecated
+    public boolean wish(StreamId streamId, PartitionKey key, Wish wish) {
+        return requestTrim(streamId, key, wish);
     }
 
     /** Tells this node that its clock is right, see {@link ClockWatch#confirm}. */
@@ -310,7 +333,7 @@ public final class Retention implements AutoCloseable {
     /** Ends the work. To be called before the node is closed. */
     @Override
     public void close() {
-        daysWorker.close();
-        worker.close();
+        var _ = daysWorker.stop();
+        var _ = worker.stop();
     }
 }

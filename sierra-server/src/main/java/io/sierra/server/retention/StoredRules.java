@@ -1,21 +1,14 @@
 package io.sierra.server.retention;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
-import io.sierra.protocol.command.Command;
-import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.OwnStreams;
-import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.internal.SystemStream;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -24,27 +17,31 @@ import org.jspecify.annotations.Nullable;
  * the version that it rests on, so of two changes at a time one is made anew. Any thread.
  */
 final class StoredRules {
-    /** Attempts to write a change while other nodes write theirs. */
-    private static final int MAX_ATTEMPTS = 100;
-
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(10);
 
     private final Node node;
+    private final SystemStream<RetentionException> stream;
     private final int partitionId;
 
-    @Published private volatile Known known = new Known(RuleState.EMPTY, -1, -1);
+    @Published private volatile Known known = new Known(RuleState.EMPTY, -1);
 
     /**
      * The newest event that was read.
      *
      * @param version -1 if there is none
-     * @param end of the partition when it was looked at
      */
-    private record Known(RuleState state, long version, long end) {}
+    private record Known(RuleState state, long version) {}
 
     StoredRules(Node node) {
         this.node = node;
-        this.partitionId = node.partitioning().partitionOf(OwnStreams.KEY_OF_RULES);
+        this.stream =
+                new SystemStream<>(
+                        node,
+                        OwnStreams.RETENTION,
+                        OwnStreams.KEY_OF_RULES,
+                        RETRY_BACKOFF,
+                        StoredRules::toException);
+        this.partitionId = stream.partitionId();
     }
 
     int partitionId() {
@@ -75,16 +72,17 @@ final class StoredRules {
 
     private synchronized Known read() throws IOException, RetentionException {
         requireNone(node.failureOf(partitionId)); // damage may hide the newest rules
-        long end = node.reader().watermark(partitionId);
-        if (end != known.end) {
-            long last =
-                    node.reader().streamVersion(OwnStreams.RETENTION, OwnStreams.KEY_OF_RULES, end);
-            known =
-                    last > known.version
-                            ? new Known(stateAt(last, end), last, end)
-                            : new Known(known.state, known.version, end);
-        }
+        var _ = stream.refresh(node.reader(), this::load);
         return known;
+    }
+
+    private void load(long watermark) throws IOException {
+        long last =
+                node.reader()
+                        .streamVersion(OwnStreams.RETENTION, OwnStreams.KEY_OF_RULES, watermark);
+        if (last > known.version) {
+            known = new Known(stateAt(last, watermark), last);
+        }
     }
 
     /** An event that was given up as lost leaves no rules: older ones may take more than it did. */
@@ -122,40 +120,25 @@ final class StoredRules {
      */
     void change(String eventName, UnaryOperator<RuleState> change, @Nullable String user)
             throws IOException, RetentionException {
-        for (int i = 0; i < MAX_ATTEMPTS; i++) {
-            requireNone(node.awaitLatestEnd(partitionId));
-            Known before = read();
-            RuleState changed = change.apply(before.state);
-            if (changed.rules().all().size() > Rules.MAX_RULES) {
-                throw new RetentionException(
-                        new Failure.InvalidArgument(
-                                "the limit of %d retention policies is reached: REMOVE a policy first"
-                                        .formatted(Rules.MAX_RULES)));
-            }
-            Failure failure = append(eventName, changed.encode(user), before.version);
-            if (!(failure instanceof Failure.WrongExpectedVersion)) {
-                requireNone(failure);
-                return;
-            }
-            LockSupport.parkNanos(PAUSE_NANOS);
-        }
-        throw new RetentionException(
-                "TRYAGAIN the retention policies are being changed concurrently, try again");
+        var _ =
+                stream.compareAndAppend(() -> {
+                    requireNone(node.awaitLatestEnd(partitionId));
+                    Known before = read();
+                    RuleState changed = change.apply(before.state);
+                    if (changed.rules().all().size() > Rules.MAX_RULES) {
+                        throw new RetentionException(
+                                new Failure.InvalidArgument(
+                                        "the limit of %d retention policies is reached: REMOVE a policy first"
+                                                .formatted(Rules.MAX_RULES)));
+                    }
+                    return new SystemStream.Change(eventName, changed.encode(user), before.version);
+                });
     }
 
-    private @Nullable Failure append(String eventName, byte[] payload, long lastVersion) {
-        NewEvent event =
-                new NewEvent(
-                        OwnStreams.RETENTION,
-                        eventName.getBytes(UTF_8),
-                        /* id= */ null,
-                        lastVersion < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(lastVersion),
-                        NewEvent.NOW,
-                        payload,
-                        /* metadata= */ new byte[0]);
-        return BlockingAppend.to(node, new Command.Append(OwnStreams.KEY_OF_RULES, event))
-                        instanceof AppendResult.Refused(Failure failure)
-                ? failure
-                : null;
+    private static RetentionException toException(Failure failure) {
+        return failure instanceof Failure.WrongExpectedVersion
+                ? new RetentionException(
+                        "TRYAGAIN the retention policies are being changed concurrently, try again")
+                : new RetentionException(failure);
     }
 }

@@ -305,7 +305,7 @@ final class LocalGroupTest {
         join(member);
         GroupStream stream = stream();
         stream.refresh();
-        assertThat(stream.wrote(null)).isTrue();
+        stream.delete();
 
         group.look();
 
@@ -363,7 +363,7 @@ final class LocalGroupTest {
         group.look();
         GroupStream stream = stream();
         stream.refresh();
-        stream.wrote(null);
+        stream.delete();
 
         join(new TestMember(ALL));
 

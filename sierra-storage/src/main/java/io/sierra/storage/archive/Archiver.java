@@ -10,6 +10,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.bucket.internal.StallDetector;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.internal.PeriodicTask;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.UnreachableException;
@@ -28,9 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,9 +52,6 @@ public final class Archiver implements AutoCloseable {
 
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
-    /** Wait at the close for an archive that does not answer. */
-    private static final Duration FAREWELL = Duration.ofSeconds(5);
-
     private final EventStore store;
     private final Device device;
     private final ArchiveOptions options;
@@ -65,7 +61,8 @@ public final class Archiver implements AutoCloseable {
     /** Watches the archiver's own calls; each bucket watches its copies and compactions. */
     private final StallDetector stalls;
 
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final PeriodicTask task =
+            new PeriodicTask("sierra-archive", PAUSE, this::moveWhatIsDue);
 
     /** Ends of the segments that have not moved: the header that tells may be in the archive. */
     private final Map<SegmentId, End> ends = new HashMap<>();
@@ -82,7 +79,6 @@ public final class Archiver implements AutoCloseable {
     private int probes;
 
     @Published private volatile ArchiveStatus status;
-    @Published private volatile @Nullable Thread thread;
 
     /**
      * End of a segment.
@@ -142,7 +138,7 @@ public final class Archiver implements AutoCloseable {
 
     /** Starts the thread. To be called once. */
     public void start() {
-        thread = Thread.ofPlatform().daemon().name("sierra-archive").start(this::moveUntilClosed);
+        task.start();
     }
 
     /** The status at the last pass, or failing if the archive hangs. Any thread; never blocks. */
@@ -158,20 +154,6 @@ public final class Archiver implements AutoCloseable {
                 : status;
     }
 
-    private void moveUntilClosed() {
-        try {
-            do {
-                moveWhatIsDue();
-            } while (!closing.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private boolean isClosed() {
-        return closing.getCount() == 0;
-    }
-
     /**
      * Copies segments until none is due or something fails, which {@link #status} tells, and links
      * the copies whose grace period is over. For one thread.
@@ -179,7 +161,7 @@ public final class Archiver implements AutoCloseable {
     public void moveWhatIsDue() {
         do {
             runPass();
-        } while (hasBacklog && !isClosed());
+        } while (hasBacklog && !task.isStopped());
     }
 
     private void runPass() {
@@ -199,7 +181,7 @@ public final class Archiver implements AutoCloseable {
                             ? String.valueOf(e.getMessage())
                             : e.toString();
         }
-        if (isClosed()) {
+        if (task.isStopped()) {
             return;
         }
         status = status.with(problem);
@@ -228,7 +210,7 @@ public final class Archiver implements AutoCloseable {
         }
         List<Due> due = new ArrayList<>();
         for (BucketStore bucket : buckets) {
-            bucket.archive().settle(this::isClosed);
+            bucket.archive().settle(task::isStopped);
             if (isOn) {
                 addDue(bucket, due);
             }
@@ -392,7 +374,7 @@ public final class Archiver implements AutoCloseable {
     }
 
     private void move(Due due) throws IOException {
-        if (isClosed()) {
+        if (task.isStopped()) {
             return;
         }
         watch(() -> requireRoom(openArchive(), due.lengthBytes));
@@ -411,7 +393,7 @@ public final class Archiver implements AutoCloseable {
             status = status.withDue(status.dueSegments() - 1);
             return;
         }
-        due.bucket.archive().move(due.segment.segmentNumber(), this::isClosed);
+        due.bucket.archive().move(due.segment.segmentNumber(), task::isStopped);
         if (due.bucket.archive().has(due.segment.segmentNumber())) {
             status = status.afterMove(due.lengthBytes);
         }
@@ -434,16 +416,10 @@ public final class Archiver implements AutoCloseable {
     /** Gives up the move that is under way. To be called before the store is closed. */
     @Override
     public void close() {
-        closing.countDown();
-        Thread running = thread;
-        try {
-            if (running != null && !running.join(FAREWELL)) {
-                LOG.warn(
-                        "cold storage is not responding; moving segments will resume at the next"
-                                + " startup");
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
+        if (!task.stop()) {
+            LOG.warn(
+                    "cold storage is not responding; moving segments will resume at the next"
+                            + " startup");
         }
     }
 }

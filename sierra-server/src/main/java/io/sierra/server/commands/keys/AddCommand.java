@@ -76,7 +76,10 @@ public final class AddCommand implements ServerCommand {
             Node node = client.node();
             return client.commands()
                     .retention()
-                    .wish(streamId, key, () -> firstToKeep(wish, node, streamId, key, version + 1));
+                    .requestTrim(
+                            streamId,
+                            key,
+                            () -> firstToKeep(wish, node, streamId, key, version + 1));
         }
 
         private static long firstToKeep(
