@@ -19,6 +19,8 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.sierra.cluster.LocalNode;
+import io.sierra.server.commands.Commands;
+import io.sierra.server.commands.follow.ClientSubscription;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
@@ -31,6 +33,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -171,6 +174,27 @@ final class ArchitectureTest {
                             resideInAPackage("io.sierra.server.access"),
                             name("io.sierra.server.command.CommandTable"));
 
+    /**
+     * Command implementations depend on the dispatcher, never the reverse. The exceptions are
+     * released signatures: the deprecated accessors of Client, and the registry of subscriptions.
+     */
+    @ArchTest
+    static void dispatcher_doesNotDependOnCommandImplementations(JavaClasses classes) {
+        DescribedPredicate<JavaClass> implementation =
+                resideInAPackage("io.sierra.server.commands.*..")
+                        .and(DescribedPredicate.not(resideInAPackage("..internal..")));
+        for (JavaClass type : classes.that(resideInAPackage("io.sierra.server.commands"))) {
+            assertThat(type.getDirectDependenciesFromSelf())
+                    .filteredOn(dependency -> implementation.test(dependency.getTargetClass()))
+                    .filteredOn(dependency -> !Knots.isFromDeprecatedMethod(dependency))
+                    .allMatch(dependency ->
+                            type.isEquivalentTo(Commands.class)
+                                    && dependency
+                                            .getTargetClass()
+                                            .isEquivalentTo(ClientSubscription.class));
+        }
+    }
+
     /** Connections hand requests on and know no single command. */
     @ArchTest
     static final ArchRule connectionsKnowNoCommand =
@@ -186,6 +210,18 @@ final class ArchitectureTest {
         assertThat(Knots.of(classes))
                 .isNotEmpty()
                 .allSatisfy(knot -> assertThat(knot).hasSizeLessThanOrEqualTo(LARGEST_KNOT));
+    }
+
+    @ArchTest
+    static void dependencyCycles_stayWithinOnePackage(JavaClasses classes) {
+        for (Set<String> cycle : Knots.of(classes)) {
+            assertThat(
+                            cycle.stream()
+                                    .map(file -> file.substring(0, file.lastIndexOf('.')))
+                                    .distinct())
+                    .as("packages of %s", cycle)
+                    .hasSize(1);
+        }
     }
 
     @ArchTest

@@ -30,7 +30,7 @@ final class Knots {
         for (JavaClass type : classes) {
             for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
                 String target = fileOf(dependency.getTargetClass());
-                if (dependencies.containsKey(target)) {
+                if (dependencies.containsKey(target) && !isFromDeprecatedMethod(dependency)) {
                     dependenciesOf(fileOf(type)).add(target);
                 }
             }
@@ -46,6 +46,14 @@ final class Knots {
             }
         }
         return search.knots;
+    }
+
+    /** Returns true if the dependency belongs to a method that is kept only for compatibility. */
+    static boolean isFromDeprecatedMethod(Dependency dependency) {
+        return dependency.getOriginClass().getMethods().stream()
+                .filter(method -> method.isAnnotatedWith(Deprecated.class))
+                .anyMatch(
+                        method -> dependency.getDescription().startsWith(method.getDescription()));
     }
 
     private void visit(String file) {

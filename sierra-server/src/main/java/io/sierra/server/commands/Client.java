@@ -8,6 +8,8 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.follow.ClientChannels;
 import io.sierra.server.commands.follow.ClientPoll;
 import io.sierra.server.commands.follow.ClientSubscriptions;
+import io.sierra.server.commands.internal.ClientState;
+import io.sierra.server.commands.internal.ClientState.Kind;
 import io.sierra.server.commands.workers.ClientCalls;
 import io.sierra.server.connection.ClientAccess;
 import io.sierra.server.connection.ClientConnection;
@@ -24,6 +26,8 @@ import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,10 +49,9 @@ public final class Client implements RequestHandler {
     private final AsyncCommand async;
     private final LatestStart latest;
     private final Transaction transaction;
-    private final ClientSubscriptions subscriptions;
-    private final ClientChannels channels;
-    private final ClientPoll poll;
-    private final ClientCalls calls = new ClientCalls();
+
+    /** The state of the command families, indexed by kind; an element is null until first used. */
+    private final @Nullable ClientState[] states = new ClientState[Kind.values().length];
 
     /** A request that waits for earlier ones, or for the position of LATEST. */
     private @Nullable Arguments parked;
@@ -70,9 +73,6 @@ public final class Client implements RequestHandler {
         this.async = new AsyncCommand(this);
         this.latest = new LatestStart(frontEnd.node(), connection);
         this.transaction = new Transaction(this);
-        this.subscriptions = new ClientSubscriptions(this);
-        this.channels = new ClientChannels(this);
-        this.poll = new ClientPoll(this);
     }
 
     /** All commands, and the objects that they share. */
@@ -125,24 +125,55 @@ public final class Client implements RequestHandler {
         return transaction;
     }
 
-    /** Subscriptions that the client has. */
+    /**
+     * @deprecated Use {@link ClientSubscriptions#of}.
+     */
+    @Deprecated
     public ClientSubscriptions subscriptions() {
-        return subscriptions;
+        return ClientSubscriptions.of(this);
     }
 
-    /** Channels that the client listens to. */
+    /**
+     * @deprecated Use {@link ClientChannels#of}.
+     */
+    @Deprecated
     public ClientChannels channels() {
-        return channels;
+        return ClientChannels.of(this);
     }
 
-    /** The read that waits for events. */
+    /**
+     * @deprecated Use {@link ClientPoll#of}.
+     */
+    @Deprecated
     public ClientPoll poll() {
-        return poll;
+        return ClientPoll.of(this);
     }
 
-    /** The calls to groups of workers. */
+    /**
+     * @deprecated Use {@link ClientCalls#of}.
+     */
+    @Deprecated
     public ClientCalls calls() {
-        return calls;
+        return ClientCalls.of(this);
+    }
+
+    /** Returns the client's state of one kind, creating it on first use. Not public API. */
+    public <T extends ClientState> T state(Kind kind, Class<T> type, Function<Client, T> factory) {
+        ClientState state = states[kind.ordinal()];
+        if (state == null) {
+            state = factory.apply(this);
+            states[kind.ordinal()] = state;
+        }
+        return type.cast(state);
+    }
+
+    private boolean anyState(Predicate<ClientState> condition) {
+        for (ClientState state : states) {
+            if (state != null && condition.test(state)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     // ---- Requests
@@ -191,7 +222,7 @@ public final class Client implements RequestHandler {
 
     /** Refuses a command that cannot come where it does. */
     private void requirePlace(CommandEntry command, Arguments request) {
-        if (channels.isRestricted() && !command.command().goesWithMessages()) {
+        if (anyState(ClientState::isRestricted) && !command.command().goesWithMessages()) {
             throw new RefusedException(
                     "ERR Can't execute '"
                             + command.fullName(request)
@@ -361,7 +392,7 @@ public final class Client implements RequestHandler {
 
     @Override
     public boolean isWaiting() {
-        return keepsRequest() || poll.isPending() || calls.isWaiting() || transaction.isRunning();
+        return keepsRequest() || anyState(ClientState::isWaiting) || transaction.isRunning();
     }
 
     @Override
@@ -399,35 +430,38 @@ public final class Client implements RequestHandler {
 
     @Override
     public void endWait() {
-        poll.endWait();
-        calls.endWait(/* error= */ null);
+        for (ClientState state : states) {
+            if (state != null) {
+                state.endWait();
+            }
+        }
     }
 
     @Override
     public boolean answersPings() {
-        return !channels.isRestricted() && !transaction.isOpen();
+        return !anyState(ClientState::isRestricted) && !transaction.isOpen();
     }
 
     // ---- What requests leave behind
 
     @Override
     public long heldBytes() {
-        return subscriptions.heldBytes()
-                + channels.heldBytes()
-                + poll.heldBytes()
-                + calls.heldBytes()
-                + transaction.heldBytes();
+        long bytes = transaction.heldBytes();
+        for (ClientState state : states) {
+            bytes += state == null ? 0 : state.heldBytes();
+        }
+        return bytes;
     }
 
     @Override
     public void end(@Nullable Failure reason) {
-        subscriptions.endAll(reason == null ? null : ErrorReplies.of(reason));
-        poll.cancel(reason);
-        calls.endWait(reason == null ? null : ErrorReplies.of(reason));
+        for (ClientState state : states) {
+            if (state != null) {
+                state.end(reason);
+            }
+        }
         boolean hadRequest = dropRequest();
-        if (reason == null) {
-            channels.clear();
-        } else if (hadRequest) {
+        if (reason != null && hadRequest) {
             connection.replyError(ErrorReplies.of(reason));
         }
     }
@@ -435,17 +469,15 @@ public final class Client implements RequestHandler {
     @Override
     public void onChangedRights(boolean isGone) {
         boolean isBusy =
-                subscriptions.count() > 0
-                        || channels.count() > 0
-                        || calls.isBusy()
-                        || poll.isPending()
-                        || transaction.isOpen()
-                        || transaction.isRunning();
+                anyState(ClientState::isBusy) || transaction.isOpen() || transaction.isRunning();
         if (!isGone && !isBusy) {
             return;
         }
         if (async.isPending()) { // a user who changed his own rights gets his answer
-            subscriptions.endAll(null);
+            ClientState subscriptions = states[Kind.SUBSCRIPTIONS.ordinal()];
+            if (subscriptions != null) {
+                subscriptions.end(/* reason= */ null);
+            }
             async.closeAfterwards();
         } else {
             connection.kill();

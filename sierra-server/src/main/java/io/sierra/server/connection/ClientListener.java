@@ -54,7 +54,7 @@ public final class ClientListener implements AutoCloseable {
     private final ScheduledFuture<?> seconds;
 
     /** The server that a deprecated {@code start} method created; closed with this listener. */
-    private @Nullable SierraServer ownedServer;
+    private @Nullable Runnable closeOwnedServer;
 
     private ClientListener(FrontEnd frontEnd, @Nullable TlsEntrance tls) throws IOException {
         this.frontEnd = frontEnd;
@@ -157,10 +157,10 @@ public final class ClientListener implements AutoCloseable {
      */
     @Override
     public void close() {
-        SierraServer server = ownedServer;
-        if (server != null) {
-            ownedServer = null;
-            server.close(); // calls this method again
+        Runnable closeServer = closeOwnedServer;
+        if (closeServer != null) {
+            closeOwnedServer = null;
+            closeServer.run(); // calls this method again
             return;
         }
         listening.close().awaitUninterruptibly();
@@ -282,7 +282,7 @@ public final class ClientListener implements AutoCloseable {
             throws IOException {
         SierraServer server = SierraServer.start(node, options, accessOptions, tls);
         ClientListener listener = server.listener();
-        listener.ownedServer = server;
+        listener.closeOwnedServer = server::close;
         return listener;
     }
 }

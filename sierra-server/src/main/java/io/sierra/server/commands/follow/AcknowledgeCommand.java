@@ -14,7 +14,7 @@ public final class AcknowledgeCommand implements ServerCommand {
         long cursor = words.takeNumber("number");
         words.requireEnd();
         return new Request.Now(() -> {
-            client.subscriptions().find(id).feed().acknowledge(cursor);
+            ClientSubscriptions.of(client).find(id).feed().acknowledge(cursor);
             client.replyOk();
         });
     }

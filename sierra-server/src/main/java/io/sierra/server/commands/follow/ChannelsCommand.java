@@ -27,7 +27,7 @@ public final class ChannelsCommand implements ServerCommand {
     public Request parse(Words words, Client client) {
         words.requireCount();
         Arguments request = words.request();
-        ClientChannels channels = client.channels();
+        ClientChannels channels = ClientChannels.of(client);
         int partitionCount = client.node().partitioning().partitionCount();
         return switch (words.command()) {
             case "subscribe" -> follow(partitionCount, () -> channels.subscribe(request));

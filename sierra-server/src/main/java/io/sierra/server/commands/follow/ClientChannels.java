@@ -3,6 +3,7 @@ package io.sierra.server.commands.follow;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.follow.PubSubNames.Listening;
+import io.sierra.server.commands.internal.ClientState;
 import io.sierra.server.connection.ClientAccess;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * no message then until it is subscribed once more, which begins anew.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
-public final class ClientChannels {
+public final class ClientChannels implements ClientState {
     private final Client client;
     private final PubSubNames channels;
     private final PubSubNames patterns;
@@ -41,12 +42,29 @@ public final class ClientChannels {
         this.patterns = new PubSubNames(client.frontEnd().metrics().patterns());
     }
 
+    /** Returns the channels of a client. */
+    public static ClientChannels of(Client client) {
+        return client.state(Kind.CHANNELS, ClientChannels.class, ClientChannels::new);
+    }
+
+    @Override
+    public boolean isBusy() {
+        return count() > 0;
+    }
+
+    @Override
+    public void end(@Nullable Failure reason) {
+        if (reason == null) {
+            clear();
+        }
+    }
+
     /** Number of channels and patterns of this client. */
     public int count() {
         return channels.count() + patterns.count();
     }
 
-    /** Memory that their names take, roughly. */
+    @Override
     public long heldBytes() {
         return channels.heldBytes() + patterns.heldBytes();
     }
@@ -55,6 +73,7 @@ public final class ClientChannels {
      * Whether only a few commands are allowed, so that their replies can be told from messages: in
      * RESP2 both are arrays.
      */
+    @Override
     public boolean isRestricted() {
         return count() > 0 && client.session().version() == RespVersion.RESP2;
     }
@@ -100,7 +119,7 @@ public final class ClientChannels {
             if (!names.isHeard(name) && !opened.containsKey(name)) {
                 Failure problem = open(name, targets.apply(request.bytes(i)), opened);
                 if (problem != null) {
-                    opened.values().forEach(listening -> end(listening.subscription()));
+                    opened.values().forEach(listening -> endSubscription(listening.subscription()));
                     throw new RefusedException(problem);
                 }
             }
@@ -127,7 +146,7 @@ public final class ClientChannels {
                 Failure problem = client.node().subscriptions().problemWith(command);
                 if (problem == null) {
                     ClientSubscription subscription =
-                            client.subscriptions().open(command, filter, format);
+                            ClientSubscriptions.of(client).open(command, filter, format);
                     opened.put(name, new Listening(subscription));
                 }
                 yield problem;
@@ -151,7 +170,7 @@ public final class ClientChannels {
     private void unsubscribe(Arguments request, PubSubNames names) {
         List<ByteBuffer> leaving = request.count() == 1 ? names.all() : namesIn(request);
         for (ByteBuffer name : leaving) {
-            end(names.remove(name));
+            endSubscription(names.remove(name));
             confirm(request, name);
         }
         if (leaving.isEmpty()) {
@@ -168,9 +187,9 @@ public final class ClientChannels {
         return names;
     }
 
-    private void end(@Nullable ClientSubscription subscription) {
+    private void endSubscription(@Nullable ClientSubscription subscription) {
         if (subscription != null) {
-            client.subscriptions().end(subscription);
+            ClientSubscriptions.of(client).unsubscribe(subscription);
         }
     }
 

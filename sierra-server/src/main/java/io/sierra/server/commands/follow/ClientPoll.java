@@ -13,6 +13,7 @@ import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
+import io.sierra.server.commands.internal.ClientState;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * in Redis, nothing further of the client is carried out before it is answered.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
-public final class ClientPoll {
+public final class ClientPoll implements ClientState {
     /** Wait of a poll that needs no timer: it does not wait at all, or without end. */
     private static final long NO_DEADLINE = Poll.NO_WAIT;
 
@@ -49,6 +50,26 @@ public final class ClientPoll {
         this.maxBlockMillis = client.frontEnd().options().maxBlockMillis();
     }
 
+    /** Returns the blocking read of a client. */
+    public static ClientPoll of(Client client) {
+        return client.state(Kind.POLL, ClientPoll.class, ClientPoll::new);
+    }
+
+    @Override
+    public boolean isBusy() {
+        return isPending();
+    }
+
+    @Override
+    public boolean isWaiting() {
+        return isPending();
+    }
+
+    @Override
+    public void end(@Nullable Failure reason) {
+        cancel(reason);
+    }
+
     /**
      * The request of a poll.
      *
@@ -64,7 +85,7 @@ public final class ClientPoll {
         return new Request.Follow(
                 streams,
                 () -> client.node().subscriptions().latestOf(command),
-                () -> client.poll().begin(command, filter, text));
+                () -> of(client).begin(command, filter, text));
     }
 
     /**
@@ -78,7 +99,7 @@ public final class ClientPoll {
         return new Request.Follow(
                 command.streams().stream().map(StreamStart::streamId).toList(),
                 () -> client.node().subscriptions().latestOf(command),
-                () -> client.poll().beginEntries(command, starts));
+                () -> of(client).beginEntries(command, starts));
     }
 
     private void begin(Poll command, EventFilter filter, String text) {
@@ -146,7 +167,7 @@ public final class ClientPoll {
         return pending != null;
     }
 
-    /** Memory that the poll takes, roughly. */
+    @Override
     public long heldBytes() {
         LongPoll current = poll;
         return current == null ? 0 : current.heldBytes();
@@ -164,6 +185,7 @@ public final class ClientPoll {
     }
 
     /** Answers the poll with what there is, since the client may have gone. */
+    @Override
     public void endWait() {
         LongPoll current = poll;
         if (current != null) {

@@ -10,6 +10,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
+import io.sierra.server.commands.internal.ClientState;
 import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.commands.push.NativePushFormat;
 import io.sierra.server.commands.push.PushFormat;
@@ -18,6 +19,7 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The subscriptions of one client. */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
-public final class ClientSubscriptions {
+public final class ClientSubscriptions implements ClientState {
     private static final String NO_PUSHES =
             "NOPROTO this command needs RESP3 push messages: send HELLO 3 first, or use SUBSCRIBE"
                 + " sierra:stream:<id>, SUBSCRIBE sierra:all, EREAD or EPREAD, which work in RESP2";
@@ -49,12 +51,28 @@ public final class ClientSubscriptions {
         this.everybodys = client.commands().subscriptions();
     }
 
+    /** Returns the subscriptions of a client. */
+    public static ClientSubscriptions of(Client client) {
+        return client.state(
+                Kind.SUBSCRIPTIONS, ClientSubscriptions.class, ClientSubscriptions::new);
+    }
+
+    @Override
+    public boolean isBusy() {
+        return count() > 0;
+    }
+
+    @Override
+    public void end(@Nullable Failure reason) {
+        endAll(reason == null ? null : ErrorReplies.of(reason));
+    }
+
     /** Number of subscriptions that this client has. */
     public int count() {
         return subscriptions.size();
     }
 
-    /** Memory that the subscriptions take, roughly. */
+    @Override
     public long heldBytes() {
         return heldBytes;
     }
@@ -68,7 +86,7 @@ public final class ClientSubscriptions {
         return new Request.Follow(
                 streams,
                 () -> client.node().subscriptions().latestOf(command),
-                () -> client.subscriptions().subscribe(command));
+                () -> of(client).subscribe(command));
     }
 
     /** The request of EPSUB with a group. */
@@ -76,7 +94,7 @@ public final class ClientSubscriptions {
         return new Request.Follow(
                 List.of(),
                 () -> client.node().subscriptions().latestOf(command),
-                () -> client.subscriptions().join(group, command));
+                () -> of(client).join(group, command));
     }
 
     /** Joins a group. The client is answered when the store has the new member. */
@@ -186,7 +204,7 @@ public final class ClientSubscriptions {
     }
 
     /** Ends a subscription on any client without a message. */
-    void end(ClientSubscription subscription) {
+    void unsubscribe(ClientSubscription subscription) {
         subscription.cancel();
         everybodys.remove(subscription.id());
         if (subscription.connection() == client.connection()) {

@@ -13,7 +13,8 @@ public final class UnsubscribeCommand implements ServerCommand {
         UUID id = words.takeUuid("subscription id");
         words.requireEnd();
         return new Request.Now(() -> {
-            client.subscriptions().end(client.subscriptions().find(id));
+            ClientSubscriptions subscriptions = ClientSubscriptions.of(client);
+            subscriptions.unsubscribe(subscriptions.find(id));
             client.replyOk();
         });
     }

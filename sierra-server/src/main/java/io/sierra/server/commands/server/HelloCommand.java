@@ -2,6 +2,8 @@ package io.sierra.server.commands.server;
 
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.follow.ClientChannels;
+import io.sierra.server.commands.follow.ClientSubscriptions;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Session;
 import io.sierra.server.info.ServerFacts;
@@ -46,7 +48,8 @@ public final class HelloCommand extends ImmediateCommand {
                         "ERR Syntax error in HELLO option '" + request.text(i) + "'");
             }
         }
-        boolean follows = client.subscriptions().count() > 0 || client.channels().count() > 0;
+        boolean follows =
+                ClientSubscriptions.of(client).count() > 0 || ClientChannels.of(client).count() > 0;
         if (follows && version != client.session().version()) {
             throw new RefusedException(
                     "ERR the protocol cannot be changed while there are subscriptions");

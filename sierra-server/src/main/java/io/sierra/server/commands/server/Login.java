@@ -4,6 +4,7 @@ import io.sierra.server.access.Access;
 import io.sierra.server.access.Logins.Outcome;
 import io.sierra.server.commands.AsyncCommand;
 import io.sierra.server.commands.Client;
+import io.sierra.server.commands.follow.ClientSubscriptions;
 import io.sierra.server.connection.RefusedException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -60,7 +61,7 @@ final class Login {
                 }
                 if (client.access().logIn(account)) {
                     boolean mayTell = !client.async().isInTransaction(); // one array
-                    client.subscriptions().endAll(mayTell ? OTHER_USER : null);
+                    ClientSubscriptions.of(client).endAll(mayTell ? OTHER_USER : null);
                 }
                 rest.run();
             }

@@ -3,6 +3,7 @@ package io.sierra.server.commands.server;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.follow.ClientChannels;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 
@@ -19,7 +20,8 @@ public final class PingCommand extends ImmediateCommand {
             throw Words.wrongCount("ping");
         }
         RespWriter out = client.reply();
-        if (client.channels().isRestricted()) { // libraries expect nothing but an array there
+        if (ClientChannels.of(client)
+                .isRestricted()) { // libraries expect nothing but an array there
             out.arrayHeader(2);
             out.bulk("pong");
             out.bulk(request.count() == 1 ? new byte[] {} : request.bytes(1));

@@ -2,6 +2,8 @@ package io.sierra.server.commands.server;
 
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.follow.ClientChannels;
+import io.sierra.server.commands.follow.ClientSubscriptions;
 import io.sierra.server.resp.Arguments;
 
 /** {@code RESET}: makes the connection as good as new. */
@@ -18,8 +20,8 @@ public final class ResetCommand extends ImmediateCommand {
 
     @Override
     protected void answer(Arguments request, Client client) {
-        client.subscriptions().endAll(null);
-        client.channels().clear();
+        ClientSubscriptions.of(client).endAll(null);
+        ClientChannels.of(client).clear();
         client.transaction().drop();
         client.session().reset();
         client.access().begin();

@@ -1,12 +1,16 @@
 package io.sierra.server.commands.workers;
 
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.internal.ClientState;
+import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The calls to groups that a client has under way. */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
-public final class ClientCalls {
+public final class ClientCalls implements ClientState {
     /** Most acknowledgements under way; those of a pipeline share their events. */
     private static final int MAX_UNDER_WAY = 1024;
 
@@ -22,17 +26,22 @@ public final class ClientCalls {
     /** Index at which the next read of very many streams begins. */
     private int nextStream;
 
-    /** Whether no further request may be carried out now. */
+    /** Returns the consumer group calls of a client. */
+    public static ClientCalls of(Client client) {
+        return client.state(Kind.GROUP_CALLS, ClientCalls.class, _ -> new ClientCalls());
+    }
+
+    @Override
     public boolean isWaiting() {
         return exclusive != null || underWay >= MAX_UNDER_WAY;
     }
 
-    /** Whether a call is under way. */
+    @Override
     public boolean isBusy() {
         return underWay > 0;
     }
 
-    /** Memory of the calls, roughly. */
+    @Override
     public long heldBytes() {
         return heldBytes;
     }
@@ -47,6 +56,16 @@ public final class ClientCalls {
         if (ender != null) {
             ender.accept(error);
         }
+    }
+
+    @Override
+    public void endWait() {
+        endWait(/* error= */ null);
+    }
+
+    @Override
+    public void end(@Nullable Failure reason) {
+        endWait(reason == null ? null : ErrorReplies.of(reason));
     }
 
     void onBegun(CallReply reply, boolean isExclusive, long bytes) {

@@ -99,7 +99,7 @@ public final class ReadGroupCommand extends WorkerCommand {
         new GroupRead(
                         wish,
                         begin(client, kind),
-                        client.calls(),
+                        ClientCalls.of(client),
                         client.commands().streamGroups(),
                         client.frontEnd().options().pageBytes())
                 .start();

@@ -67,7 +67,7 @@ abstract class WorkerCommand implements ServerCommand {
                 new CallReply(
                         client.connection(),
                         Objects.requireNonNull(client.current()),
-                        client.calls(),
+                        ClientCalls.of(client),
                         client.frontEnd().memory(),
                         kind);
         client.connection().add(reply);

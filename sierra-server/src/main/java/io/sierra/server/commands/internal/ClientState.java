@@ -1,0 +1,44 @@
+package io.sierra.server.commands.internal;
+
+import io.sierra.protocol.reply.Failure;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * State that a family of commands keeps for one client between requests. The client manages the
+ * state through this interface, and so does not depend on the packages that implement commands.
+ */
+public interface ClientState {
+    /** The kinds of state, in the order in which a client ends them. */
+    enum Kind {
+        SUBSCRIPTIONS,
+        POLL,
+        GROUP_CALLS,
+        CHANNELS
+    }
+
+    /** Returns true if a subscription or request is active. */
+    boolean isBusy();
+
+    /** Returns true if the client's next request must wait. */
+    default boolean isWaiting() {
+        return false;
+    }
+
+    /** Returns true if the client is limited to the commands of RESP2's subscriber mode. */
+    default boolean isRestricted() {
+        return false;
+    }
+
+    /** Returns the approximate heap usage, in bytes. */
+    long heldBytes();
+
+    /** Makes a blocked read reply now with what it has. */
+    default void endWait() {}
+
+    /**
+     * Ends all active subscriptions and requests.
+     *
+     * @param reason the error to send to the client, or null to send none
+     */
+    void end(@Nullable Failure reason);
+}
