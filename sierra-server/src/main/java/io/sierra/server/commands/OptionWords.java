@@ -42,7 +42,7 @@ public final class OptionWords {
                         ? null
                         : meantBy(word, words.options().idsLikeOptions());
         if (meant != null && isFollowed(words, () -> takeValue.accept(meant))) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "did you mean %s instead of '%s'? To use this word as a stream id, list that stream first or add the id to the setting stream.ids_like_options"
                             .formatted(meant, new String(word, StandardCharsets.UTF_8)));
         }

@@ -119,7 +119,7 @@ public final class Words {
     /** Refuses the request because of its next word, or because there is none. */
     public RefusedException unexpected(String expected) {
         String found = atEnd() ? "end of input" : request.kind(position).label();
-        return because("unexpected " + found + ": expected " + expected + butGot());
+        return invalidArgument("unexpected " + found + ": expected " + expected + butGot());
     }
 
     /** Quotes the next word, as a suffix for an error; empty if it is neither text nor a number. */
@@ -142,8 +142,16 @@ public final class Words {
     }
 
     /** Refuses the request because of {@code problem}, which names the argument. */
-    public static RefusedException because(String problem) {
+    public static RefusedException invalidArgument(String problem) {
         return new RefusedException(new Failure.InvalidArgument(problem));
+    }
+
+    /**
+     * @deprecated Use {@link #invalidArgument}.
+     */
+    @Deprecated
+    public static RefusedException because(String problem) {
+        return invalidArgument(problem);
     }
 
     /** Refuses the request if there are further words. */
@@ -156,7 +164,7 @@ public final class Words {
     /** Refuses an option that was there before. */
     public static void requireFirst(boolean isFirst, String option) {
         if (!isFirst) {
-            throw because(option + " already specified");
+            throw invalidArgument(option + " already specified");
         }
     }
 
@@ -217,7 +225,7 @@ public final class Words {
         byte[] utf8 = request.bytes(position);
         String problem = StreamId.problemWith(utf8);
         if (problem != null) {
-            throw because(problem);
+            throw invalidArgument(problem);
         }
         position++;
         return StreamId.ofUtf8(utf8);
@@ -230,7 +238,7 @@ public final class Words {
         }
         byte[] utf8 = request.bytes(position);
         if (utf8.length > NewEvent.MAX_NAME_LENGTH_BYTES) {
-            throw because(
+            throw invalidArgument(
                     "event name must be at most "
                             + NewEvent.MAX_NAME_LENGTH_BYTES
                             + " bytes in length, but got "
@@ -244,7 +252,8 @@ public final class Words {
     public List<byte[]> takeEventNames(String option) {
         long count = takeNumber("number of names after " + option);
         if (count < 1 || count > MAX_NAMES) {
-            throw because("number of names must be 1 to " + MAX_NAMES + ", but got " + count);
+            throw invalidArgument(
+                    "number of names must be 1 to " + MAX_NAMES + ", but got " + count);
         }
         List<byte[]> names = new ArrayList<>();
         while (names.size() < count) {
@@ -258,7 +267,7 @@ public final class Words {
         String text = takeText("text in UTF-8 after CONTAINS");
         int lengthBytes = request.bytes(position - 1).length;
         if (lengthBytes < 1 || lengthBytes > MAX_SEARCHED_LENGTH_BYTES) {
-            throw because(
+            throw invalidArgument(
                     "text after CONTAINS must be 1 to %d bytes in length, but got %d"
                             .formatted(MAX_SEARCHED_LENGTH_BYTES, lengthBytes));
         }
@@ -279,7 +288,8 @@ public final class Words {
         UUID uuid = takeUuid();
         if (uuid == null) {
             throw isUtf8()
-                    ? because("invalid " + name + ": expected a UUID" + UUID_EXAMPLE + butGot())
+                    ? invalidArgument(
+                            "invalid " + name + ": expected a UUID" + UUID_EXAMPLE + butGot())
                     : unexpected(name);
         }
         return uuid;
@@ -299,7 +309,8 @@ public final class Words {
         PartitionKey key = takeKey();
         if (key == null) {
             throw isUtf8()
-                    ? because("invalid partition key: expected a UUID" + aboutKeys() + butGot())
+                    ? invalidArgument(
+                            "invalid partition key: expected a UUID" + aboutKeys() + butGot())
                     : unexpected("partition key");
         }
         return key;
@@ -373,7 +384,7 @@ public final class Words {
     public long takePositiveNumber() {
         long taken = takeNumber("number");
         if (taken == 0) {
-            throw because("number 0 must not be less than 1");
+            throw invalidArgument("number 0 must not be less than 1");
         }
         return taken;
     }
@@ -390,7 +401,7 @@ public final class Words {
             byte[] given = request.bytes(position - 1);
             String text = new String(given, StandardCharsets.UTF_8);
             String unit = UnsignedNumber.isValid(given) ? " ms" : "";
-            throw because(option + " " + TimeText.outOfRange(text + unit));
+            throw invalidArgument(option + " " + TimeText.outOfRange(text + unit));
         }
         return millis;
     }
@@ -408,7 +419,7 @@ public final class Words {
             position++;
             return millis;
         } catch (IllegalArgumentException e) {
-            throw because(option + " " + e.getMessage());
+            throw invalidArgument(option + " " + e.getMessage());
         }
     }
 

@@ -34,10 +34,10 @@ public final class AppendCommand implements ServerCommand {
                 Words.requireFirst(named == null, "partition key");
                 named = key;
             } else if (hasThirdValue && words.isKeyword(EventDraft.PAYLOAD)) {
-                throw Words.because("payload already specified as third value: " + FORM);
+                throw Words.invalidArgument("payload already specified as third value: " + FORM);
             } else if (!draft.takeOption(words)) {
                 throw hasThirdValue && words.isText()
-                        ? Words.because("too many values: " + FORM)
+                        ? Words.invalidArgument("too many values: " + FORM)
                         : words.unexpected(OPTIONS);
             }
         }

@@ -60,7 +60,7 @@ public final class AppendManyCommand implements ServerCommand {
 
     private static StreamCheck existence(StreamId streamId, Client client) {
         if (client.transaction().isOpen()) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "IF_EXISTS is not allowed inside MULTI: use ECHECK <stream_id> exists");
         }
         return new StreamCheck(streamId, ExpectedVersion.exists(), /* eventsBefore= */ 0);
@@ -73,7 +73,7 @@ public final class AppendManyCommand implements ServerCommand {
             hasMore = draft.takeOption(words);
         }
         if (words.isKeyword(EventDraft.PARTITION_KEY)) { // must not pass as a stream id
-            throw Words.because(
+            throw Words.invalidArgument(
                     "EMAPPEND has no PARTITION_KEY option: pass the partition key as the first"
                             + " argument");
         }

@@ -43,7 +43,7 @@ public final class EraseCommand implements ServerCommand {
             long positions =
                     PositionStreams.newestPositions(reader, streamId, order.key(), watermark);
             if (first == positions && last >= positions) {
-                throw Words.because(
+                throw Words.invalidArgument(
                         "event %d of stream %s%s; only earlier events can be erased"
                                 .formatted(positions, streamId, PositionStreams.STAYS));
             }

@@ -130,7 +130,8 @@ final class EventDraft {
         if (options.strictVersioning()
                 && (expected instanceof ExpectedVersion.Any
                         || expected instanceof ExpectedVersion.Exists)) {
-            throw Words.because("strict versioning mode rejects EXPECTED_VERSION " + expected);
+            throw Words.invalidArgument(
+                    "strict versioning mode rejects EXPECTED_VERSION " + expected);
         }
     }
 

@@ -45,7 +45,7 @@ public final class RetainCommand implements ServerCommand {
         try {
             work = words.atEnd() ? list(client) : change(words, client);
         } catch (IllegalArgumentException e) {
-            throw Words.because(String.valueOf(e.getMessage()));
+            throw Words.invalidArgument(String.valueOf(e.getMessage()));
         }
         return new Request.Follow(List.of(), IntStream::empty, () -> begin(work, client));
     }
@@ -80,7 +80,7 @@ public final class RetainCommand implements ServerCommand {
         }
         if (rule != null && pattern.equals(Rule.EVERYTHING) && !isForAll) {
             return retention -> {
-                throw Words.because(
+                throw Words.invalidArgument(
                         "pattern * matches all streams, and %s: to confirm, add ALL after the pattern"
                                 .formatted(retention.lossBy(rule, visibility)));
             };

@@ -29,7 +29,7 @@ record Scan(ScanRange range, long count, int previewBytes) {
     Scan {
         if (count == 0 && !range.selection().isEverything()) {
             // Such a page would name its own start as the place to go on at, for ever.
-            throw Words.because("number 0 must not be less than 1");
+            throw Words.invalidArgument("number 0 must not be less than 1");
         }
     }
 

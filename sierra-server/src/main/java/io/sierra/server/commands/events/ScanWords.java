@@ -46,10 +46,10 @@ final class ScanWords {
         start = takeEnd();
         end = takeEnd();
         if (start == NEWEST && end == NEWEST) {
-            throw Words.because("start " + what + " cannot be '+'");
+            throw Words.invalidArgument("start " + what + " cannot be '+'");
         }
         if (start == OLDEST && end == OLDEST) {
-            throw Words.because("end " + what + " cannot be '-'");
+            throw Words.invalidArgument("end " + what + " cannot be '-'");
         }
         isBackwards = start == NEWEST || end == OLDEST;
         while (!words.atEnd()) {
@@ -104,7 +104,7 @@ final class ScanWords {
             partitionKey = taken;
         } else if (words.takeKeyword("REV")) {
             if (start == OLDEST || end == NEWEST) {
-                throw Words.because(
+                throw Words.invalidArgument(
                         "with REV, the range must go from newest to oldest, such as + - REV or 100"
                                 + " 50 REV");
             }

@@ -98,7 +98,7 @@ public record StreamOrder(
     private void begin(Client client, Maker maker, BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
         if (StreamTrim.isReserved(streamId, key)) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "stream " + streamId + " is a system stream and cannot be erased or trimmed");
         }
         String user = client.access().userName();

@@ -78,7 +78,7 @@ public final class TrimCommand implements ServerCommand {
             try {
                 made = order.trim().all(reader, partitionId, watermark, user);
             } catch (IllegalArgumentException e) {
-                throw Words.because(String.valueOf(e.getMessage()));
+                throw Words.invalidArgument(String.valueOf(e.getMessage()));
             }
             if (made != null && account != null) {
                 Erasure parsed = Erasure.parse(partitionId, 0, 0, 0, made.event().payload());

@@ -41,7 +41,7 @@ final class FilterWords {
             throw words.unexpected("prefix after STREAMPREFIX");
         }
         if (prefix.length < 1 || prefix.length > MAX_PREFIX_LENGTH_BYTES) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "stream prefix must be 1 to "
                             + MAX_PREFIX_LENGTH_BYTES
                             + " bytes in length, but got "

@@ -81,7 +81,7 @@ public final class GroupCommand implements ServerCommand {
     private static int takeMaxDeliveries(Words words) {
         long max = words.takeNumber("number after MAXDELIVERIES");
         if (max != 0 && (max < MIN_DELIVERIES || max > MAX_DELIVERIES)) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "MAXDELIVERIES must be %d to %d, or 0 for no limit, but got %s"
                             .formatted(MIN_DELIVERIES, MAX_DELIVERIES, Long.toUnsignedString(max)));
         }

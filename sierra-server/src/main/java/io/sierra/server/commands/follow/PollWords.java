@@ -80,7 +80,7 @@ final class PollWords {
     private <T> List<T> takeHalf(String what, String each, Supplier<T> take) {
         int half = words.remaining() / 2;
         if (words.remaining() % 2 != 0) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "unbalanced list of " + what + ": for each " + each + " or $ is expected");
         }
         List<T> taken = new ArrayList<>(half);

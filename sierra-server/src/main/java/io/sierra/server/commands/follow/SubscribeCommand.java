@@ -29,12 +29,12 @@ public final class SubscribeCommand extends FollowCommand {
         if (command instanceof SubscribePartitions all
                 && all.partitions() instanceof PartitionSet.All) {
             if (all.window() > GroupFeed.MAX_WINDOW) {
-                throw Words.because(
+                throw Words.invalidArgument(
                         "WINDOW of a consumer group member must be at most "
                                 + GroupFeed.MAX_WINDOW);
             }
             return ClientSubscriptions.request(group, all, client);
         }
-        throw Words.because("a consumer group always reads all partitions: use EPSUB *");
+        throw Words.invalidArgument("a consumer group always reads all partitions: use EPSUB *");
     }
 }

@@ -106,14 +106,15 @@ final class SubscriptionOptionWords {
             var _ = Groups.streamOf(name);
             return name;
         } catch (IllegalArgumentException e) {
-            throw Words.because("invalid group name: " + e.getMessage());
+            throw Words.invalidArgument("invalid group name: " + e.getMessage());
         }
     }
 
     private long takeHeartbeat() {
         long millis = words.takeNumber("milliseconds after HEARTBEAT");
         if (millis < MIN_HEARTBEAT_MILLIS || millis > MAX_HEARTBEAT_MILLIS) {
-            throw Words.because("heartbeat must be 100 to 3600000 milliseconds, but got " + millis);
+            throw Words.invalidArgument(
+                    "heartbeat must be 100 to 3600000 milliseconds, but got " + millis);
         }
         return millis;
     }
@@ -125,10 +126,11 @@ final class SubscriptionOptionWords {
         }
         String kind = new String(word, StandardCharsets.UTF_8);
         if (!PUSH_KIND.matcher(kind).matches()) {
-            throw Words.because("push kind must be 1 to 32 letters, digits, '_', '-' or '.'");
+            throw Words.invalidArgument(
+                    "push kind must be 1 to 32 letters, digits, '_', '-' or '.'");
         }
         if (RESERVED_KINDS.contains(kind.toLowerCase(Locale.ROOT))) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "push kind '"
                             + kind
                             + "' is reserved by Redis client libraries: choose another name");

@@ -35,7 +35,7 @@ public final class AddCommand implements ServerCommand {
         AddWords add = new AddWords(words);
         NewEvent event = add.takeEvent();
         if (words.options().strictVersioning() && add.id().version() == NewEntryId.ANY) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "strict versioning mode rejects XADD without a version: give the id as"
                             + " 0-<version>");
         }

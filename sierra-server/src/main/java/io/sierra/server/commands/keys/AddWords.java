@@ -84,7 +84,8 @@ final class AddWords {
             return event(EntryFields.eventName(), eventId, EntryFields.encode(fields), NONE);
         }
         if (eventId != null) {
-            throw Words.because("IDMP and the field event_id both set the event id: omit IDMP");
+            throw Words.invalidArgument(
+                    "IDMP and the field event_id both set the event id: omit IDMP");
         }
         words.backTo(start + 1);
         byte[] name = words.takeEventName();

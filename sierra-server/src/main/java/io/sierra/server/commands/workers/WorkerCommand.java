@@ -79,7 +79,7 @@ abstract class WorkerCommand implements ServerCommand {
     static StreamId takeStream(Words words) {
         StreamId stream = words.takeStreamId("stream id");
         if (!PendingStreams.canHaveGroups(stream)) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "id of a stream with consumer groups must be at most %d bytes in length, but got %d"
                             .formatted(
                                     PendingStreams.MAX_STREAM_LENGTH_BYTES, stream.lengthBytes()));
@@ -107,7 +107,7 @@ abstract class WorkerCommand implements ServerCommand {
     static String takeName(Words words, String of) {
         int lengthBytes = words.atEnd() ? 0 : words.request().bytes(words.position()).length;
         if (lengthBytes > MAX_NAME_LENGTH_BYTES) {
-            throw Words.because(
+            throw Words.invalidArgument(
                     "name of a %s must be at most %d bytes in length, but got %d"
                             .formatted(of, MAX_NAME_LENGTH_BYTES, lengthBytes));
         }
