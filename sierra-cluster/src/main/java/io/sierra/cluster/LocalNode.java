@@ -33,6 +33,7 @@ import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexStatus;
+import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
@@ -374,6 +375,13 @@ public final class LocalNode implements Node {
             }
         }
         return all;
+    }
+
+    @Override
+    public BackPressureCounts backPressure() {
+        BackPressureCounts total = new BackPressureCounts();
+        buckets.forEach(bucket -> total.add(bucket.backPressure()));
+        return total;
     }
 
     @Override

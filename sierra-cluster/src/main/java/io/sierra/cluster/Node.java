@@ -11,6 +11,7 @@ import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.DurationCounts;
+import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.time.Duration;
@@ -241,6 +242,11 @@ public interface Node extends AutoCloseable {
     /** Durations of log syncs since the start. */
     default DurationCounts syncTimes() {
         return new DurationCounts();
+    }
+
+    /** Returns how many appends this node has rejected for back-pressure since startup. */
+    default BackPressureCounts backPressure() {
+        return new BackPressureCounts();
     }
 
     /** How much of this node's store is where. */

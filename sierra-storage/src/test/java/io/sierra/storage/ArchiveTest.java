@@ -143,7 +143,7 @@ final class ArchiveTest {
     private void carryOutErasures() throws IOException {
         for (int i = 0; i < 3; i++) {
             now = now.plusSeconds(2);
-            store.bucket(0).requireInPlace();
+            store.bucket(0).runMaintenance();
             background.settle(/* limit= */ 20);
         }
     }
@@ -520,7 +520,7 @@ final class ArchiveTest {
         Set<Thread> waiting = slowDownTheArchive();
         NewEvent repeated = NewEvents.event(PERSON, NewEvents.id(1), SECRET + 1);
         store.bucket(0)
-                .expect(store.partitionKeyOf(repeated.streamId()), List.of(repeated, repeated));
+                .hintAppend(store.partitionKeyOf(repeated.streamId()), List.of(repeated, repeated));
         store.bucket(0).prefetch();
 
         assertThat(store.append(NewEvents.event(PERSON, new ExpectedVersion.Exactly(2))))

@@ -98,7 +98,7 @@ final class ArchivingStore implements AutoCloseable {
     void compact() throws IOException {
         for (int i = 0; i < 3; i++) {
             now = now.plusSeconds(2);
-            store.bucket(0).requireInPlace();
+            store.bucket(0).runMaintenance();
             background.settle(/* limit= */ 20);
         }
     }

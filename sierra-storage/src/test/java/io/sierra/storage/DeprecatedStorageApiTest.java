@@ -119,6 +119,19 @@ final class DeprecatedStorageApiTest {
     }
 
     @Test
+    void bucketStore_requireInPlace_runsMaintenance() throws IOException {
+        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+            disk.bucket().expect(StoreOnDisk.key(0), List.of(StoreOnDisk.event(0, "first")));
+            disk.append(0, "first");
+            disk.bucket().endSegmentSoon(0);
+
+            disk.bucket().requireInPlace();
+
+            assertThat(disk.bucket().status().segments()).isEqualTo(2);
+        }
+    }
+
+    @Test
     void eventSink_forwardsToAccept() {
         List<EventSink.Item> items = new ArrayList<>();
         EventSink sink = items::add;

@@ -121,7 +121,7 @@ final class ErasingTest {
     private void letTimePass(EventStore store) throws IOException {
         for (int i = 0; i < 5; i++) {
             nowMillis += HOUR;
-            store.bucket(0).requireInPlace();
+            store.bucket(0).runMaintenance();
             assertThat(background.settle(SETTLE_LIMIT)).isTrue();
         }
     }
@@ -196,7 +196,7 @@ final class ErasingTest {
             assertThat(store.erase(PERSON, 0, Long.MAX_VALUE)).isEqualTo(100);
             append(store, 100, 101); // stays
             background.settle(SETTLE_LIMIT);
-            store.bucket(0).requireInPlace();
+            store.bucket(0).runMaintenance();
             background.settle(SETTLE_LIMIT);
             assertThat(Markers.in(disk, SECRET + 7)).isNotEmpty();
 
@@ -278,7 +278,7 @@ final class ErasingTest {
             try (EventStore store = open(device)) {
                 for (int i = 0; i < 3; i++) {
                     nowMillis += HOUR;
-                    store.bucket(0).requireInPlace();
+                    store.bucket(0).runMaintenance();
                     background.settle(SETTLE_LIMIT);
                 }
             } catch (IOException _) {
@@ -360,7 +360,7 @@ final class ErasingTest {
             append(store, 3, 4);
             for (int i = 0; i < 3; i++) {
                 nowMillis += HOUR;
-                store.bucket(0).requireInPlace();
+                store.bucket(0).runMaintenance();
                 background.settle(SETTLE_LIMIT);
             }
             append(store, 4, 5);

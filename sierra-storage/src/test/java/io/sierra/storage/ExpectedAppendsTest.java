@@ -48,7 +48,7 @@ final class ExpectedAppendsTest {
             for (int n = 0; n < GROUPS; n++) {
                 List<Append> group = group(random, known);
                 for (Append append : group) {
-                    expecting.bucket().expect(append.key(), append.events());
+                    expecting.bucket().hintAppend(append.key(), append.events());
                 }
                 expecting.bucket().prefetch();
                 boolean confirmInside = random.nextInt(4) == 0;

@@ -164,7 +164,7 @@ final class ExpiringStore implements AutoCloseable {
     /** Lets time pass, and the bucket look at what is due. */
     void pass(long millis) throws IOException {
         nowMillis += millis;
-        store.bucket(0).requireInPlace();
+        store.bucket(0).runMaintenance();
     }
 
     void settle() {

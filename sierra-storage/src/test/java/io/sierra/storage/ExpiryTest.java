@@ -107,7 +107,7 @@ final class ExpiryTest {
         nowMillis += millis;
         for (int i = 0; i < 4; i++) {
             nowMillis += 1_000;
-            store.bucket(0).requireInPlace();
+            store.bucket(0).runMaintenance();
             assertThat(background.settle(SETTLE_LIMIT)).isTrue();
         }
     }

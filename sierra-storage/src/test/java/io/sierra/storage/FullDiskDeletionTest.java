@@ -94,7 +94,7 @@ final class FullDiskDeletionTest {
     private void work() throws IOException {
         for (int second = 0; second < 5; second++) {
             nowMillis += 1_000;
-            store().bucket(0).requireInPlace();
+            store().bucket(0).runMaintenance();
             assertThat(background.settle(5_000)).isTrue();
         }
     }

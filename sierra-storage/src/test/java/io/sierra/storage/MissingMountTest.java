@@ -133,7 +133,7 @@ final class MissingMountTest {
             store.erase(StreamId.of("客户"), 0, Long.MAX_VALUE);
             while (store.eraseStatus(null).problem() == null) {
                 assertThat(store.eraseStatus(null).waiting()).as("it is not erased").isOne();
-                store.bucket(0).requireInPlace();
+                store.bucket(0).runMaintenance();
                 background.settle(100);
             }
             assertThat(store.eraseStatus(null).problem()).contains("another data directory");

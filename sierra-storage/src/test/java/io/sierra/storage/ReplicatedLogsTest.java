@@ -8,6 +8,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.internal.BackPressureCounts.Cause;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
@@ -366,6 +367,14 @@ final class ReplicatedLogsTest {
             follower.makeDurable();
         }
         assertThat(follower.logs().promised(PARTITION)).isEqualTo(term);
+    }
+
+    @Test
+    void append_withTooManyUncommittedEntries_isCountedAsBackPressure() throws IOException {
+        follower.appendAllThatMayWait();
+
+        assertThat(follower.store.buckets().getFirst().backPressure().get(Cause.UNCOMMITTED))
+                .isEqualTo(1);
     }
 
     /** Other replicas may be gone for ever, or this one may be removed. */

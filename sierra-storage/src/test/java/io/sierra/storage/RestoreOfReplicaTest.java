@@ -79,7 +79,7 @@ final class RestoreOfReplicaTest {
             sync(replica);
             if (isSealed) {
                 replica.endSegmentSoon(0);
-                replica.requireInPlace();
+                replica.runMaintenance();
                 assertThat(replica.status().segments()).isEqualTo(2);
             }
             if (isReplaced) {

@@ -346,7 +346,7 @@ final class StoreSimulation {
     private void look(BucketStore bucket) {
         trace.note("look %d", bucket.bucketId());
         try {
-            bucket.requireInPlace();
+            bucket.runMaintenance();
         } catch (IOException e) {
             requireFailed(bucket);
         }
@@ -510,7 +510,7 @@ final class StoreSimulation {
             for (int i = 0; i < 3; i++) {
                 nowMillis += ERASE_MILLIS;
                 for (Bucket bucket : store.buckets()) {
-                    bucket.store().requireInPlace();
+                    bucket.store().runMaintenance();
                 }
                 settle();
             }

@@ -116,7 +116,7 @@ final class StoreWithOrders implements AutoCloseable {
     void letTimePass() throws IOException {
         for (int i = 0; i < 5; i++) {
             hours += 100; // later than the orders of earlier lives, too
-            store.bucket(0).requireInPlace();
+            store.bucket(0).runMaintenance();
             var _ = background.settle(SETTLE_LIMIT);
         }
     }

@@ -13,6 +13,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.internal.BackPressureCounts.Cause;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -168,9 +169,12 @@ public final class ReplicaAgent implements Runnable {
         if (mailbox.isClosed()) {
             return new Failure.ShuttingDown();
         }
-        return mailbox.offer(request)
-                ? null
-                : new Failure.MailboxFull(partitioning.bucketOf(partitionOf(request)));
+        if (mailbox.offer(request)) {
+            return null;
+        }
+        int bucketId = partitioning.bucketOf(partitionOf(request));
+        bucketsById[bucketId].bucket.backPressure().increment(Cause.WRITER_QUEUE);
+        return new Failure.MailboxFull(bucketId);
     }
 
     /** Number of appends that wait. */
@@ -480,7 +484,7 @@ public final class ReplicaAgent implements Runnable {
         if (!owned.replicas.isEmpty() && !owned.hasFailed()) {
             BucketStore store = owned.bucket.store();
             try {
-                store.requireInPlace();
+                store.runMaintenance();
                 if (!owned.hasWritten || time - owned.notedAt >= NOTE_MILLIS) {
                     store.noteDurableEnd();
                     owned.notedAt = time;

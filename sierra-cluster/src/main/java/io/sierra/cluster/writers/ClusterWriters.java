@@ -38,6 +38,7 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.internal.BackPressureCounts.Cause;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -349,7 +350,11 @@ final class ClusterWriters implements Writers, PeerTransport.Listener {
                 }
             }
         }
-        return router.offer(request);
+        Failure failure = router.offer(request);
+        if (failure instanceof Failure.MailboxFull(int bucketId)) {
+            store.buckets().get(bucketId).backPressure().increment(Cause.ROUTER_QUEUE);
+        }
+        return failure;
     }
 
     @Override

@@ -140,7 +140,7 @@ final class StoredLogTest {
             append(bucket, log, Erasure.keyOf(0), Erasure.STREAM, order);
             for (int i = 0; i < 5; i++) {
                 nowMillis += HOUR;
-                bucket.requireInPlace();
+                bucket.runMaintenance();
                 while (replica.step(random)) {
                     nowMillis++;
                 }

@@ -11,10 +11,12 @@ import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.backup.LastBackup;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.internal.BackPressureCounts;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -37,6 +39,7 @@ final class StoreMetrics {
                 "state",
                 partitions(node));
         buckets(out, status);
+        backPressure(out, node.backPressure());
         out.durations("sync_duration_seconds", "Duration of log syncs (fsync).", node.syncTimes());
         disk(out, status);
         indexes(out, status);
@@ -50,6 +53,18 @@ final class StoreMetrics {
                 "1 while DAYS retention policies are paused until an operator confirms the clock,"
                         + " otherwise 0.",
                 ages == null || ages.watch().jumpMillis() == 0 ? 0 : 1);
+    }
+
+    private static void backPressure(Families out, BackPressureCounts counts) {
+        Map<String, Long> byCause = new LinkedHashMap<>();
+        for (BackPressureCounts.Cause cause : BackPressureCounts.Cause.values()) {
+            byCause.put(cause.name().toLowerCase(Locale.ROOT), counts.get(cause));
+        }
+        out.counters(
+                "appends_backpressure",
+                "Number of appends that this node rejected with MAILBOXFULL because of a backlog.",
+                "cause",
+                byCause);
     }
 
     private static void archive(Families out, ArchiveStatus archive) {

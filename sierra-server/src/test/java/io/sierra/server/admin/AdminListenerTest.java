@@ -9,6 +9,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestServer;
+import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -131,6 +132,7 @@ final class AdminListenerTest {
     void metrics_countWhatClientsDo() throws IOException {
         SomeCluster cluster = new SomeCluster();
         cluster.lags = List.of(7L, 0L, 0L);
+        node.backPressure().increment(BackPressureCounts.Cause.TOMBSTONES);
         node.join(cluster.status());
         try (RespClient client = new RespClient(server.localAddress())) {
             client.call("PING");
@@ -150,6 +152,8 @@ final class AdminListenerTest {
                                 + " 1\n")
                     .contains("\nsierradb_command_rejections_total{command=\"eappend\"} 1.0\n")
                     .contains("\nsierradb_events_total 1.0\n")
+                    .contains("\nsierradb_appends_backpressure_total{cause=\"tombstones\"} 1.0\n")
+                    .contains("\nsierradb_appends_backpressure_total{cause=\"indexing\"} 0.0\n")
                     .contains("\nsierradb_partitions{state=\"failed\"} 0.0\n")
                     .contains("\nsierradb_cluster_node_up{node=\"2\"} 1.0\n")
                     .contains("\nsierradb_cluster_lag_entries 7.0\n")

@@ -45,6 +45,8 @@ final class MetricsPageTest {
 
                             The `_count` series of `sierradb_command_duration_seconds` counts the calls of each command.
                             If `sierradb_appends_queued` or `sierradb_reads_queued` stays above 0, the server is overloaded.
+
+                            The `cause` of `sierradb_appends_backpressure_total` names the backlog: appends that await the bucket's thread (`writer_queue`) or a partition's leader (`router_queue`), entries that await a quorum (`uncommitted`), indexes that await the disk (`indexing`), or tombstones that await compaction (`tombstones`).
                             """),
                     new Section(
                             "Connections and TLS", "connections|received_|sent_|client_|tls_", ""),

@@ -11,6 +11,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.read.EventReader;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,6 +36,7 @@ public final class FakeNode implements Node {
     /** Gate for reads that have begun. */
     public final Gate readGate = new Gate();
 
+    private final BackPressureCounts backPressure = new BackPressureCounts();
     private final Partitioning partitioning;
     private final List<FakePartition> partitions;
     private final List<BlockingQueue<AppendRequest>> mailboxes;
@@ -111,6 +113,11 @@ public final class FakeNode implements Node {
         } else {
             asked.accept(receiver, partitionId);
         }
+    }
+
+    @Override
+    public BackPressureCounts backPressure() {
+        return backPressure;
     }
 
     /** Refuses appends with this failure; null accepts them. */

@@ -8,6 +8,7 @@ import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.internal.BackPressureCounts.Cause;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -130,10 +131,12 @@ public final class BucketAgent implements Runnable {
         if (mailbox.offer(request)) {
             return null;
         }
-        return mailbox.isClosed()
-                ? new Failure.ShuttingDown()
-                : new Failure.MailboxFull(
-                        partitioning.bucketOf(partitioning.partitionOf(request.partitionKey())));
+        if (mailbox.isClosed()) {
+            return new Failure.ShuttingDown();
+        }
+        Bucket bucket = batchOf(request).bucket();
+        bucket.backPressure().increment(Cause.WRITER_QUEUE);
+        return new Failure.MailboxFull(bucket.bucketId());
     }
 
     /**
@@ -144,7 +147,7 @@ public final class BucketAgent implements Runnable {
         CompletableFuture<Void> done = new CompletableFuture<>();
         mailbox.execute(() -> {
             try {
-                forEachBucket(BucketStore::requireInPlace);
+                forEachBucket(BucketStore::runMaintenance);
             } finally {
                 done.complete(null);
             }
@@ -246,7 +249,7 @@ public final class BucketAgent implements Runnable {
             AppendRequest request = group.get(i);
             BucketStore store = batchOf(request).store();
             try {
-                store.expect(request.partitionKey(), request.events());
+                store.hintAppend(request.partitionKey(), request.events());
             } catch (RuntimeException | Error e) {
                 fail(store, e);
             }
@@ -315,7 +318,7 @@ public final class BucketAgent implements Runnable {
         BucketStore store = batch.store();
         try {
             if (options.isEmbedded) {
-                store.requireInPlace();
+                store.runMaintenance();
             }
             store.write();
             if (options.syncPolicy == SyncPolicy.ALWAYS) {
@@ -362,7 +365,7 @@ public final class BucketAgent implements Runnable {
     /** Does no needless work in a program, whose heap may be full just now. */
     private void lookAt(BucketStore store) throws IOException {
         if (!options.isEmbedded || store.hasErasures()) {
-            store.requireInPlace();
+            store.runMaintenance();
         }
     }
 

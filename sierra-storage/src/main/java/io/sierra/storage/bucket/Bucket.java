@@ -5,6 +5,7 @@ import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
+import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
@@ -44,6 +45,7 @@ public final class Bucket implements AutoCloseable {
 
     private final BackgroundTask loading;
     private final Loading progress;
+    private final BackPressureCounts backPressure = new BackPressureCounts();
     @Published private volatile State state;
     @Published private volatile List<String> findings;
     @Published private volatile Runnable onChange = () -> {};
@@ -231,6 +233,11 @@ public final class Bucket implements AutoCloseable {
         return recovered != null && logs.values().stream().allMatch(log -> log.lastLogIndex() == 0);
     }
 
+    /** Returns the live counts of appends to this bucket that were rejected for back-pressure. */
+    public BackPressureCounts backPressure() {
+        return backPressure;
+    }
+
     /** Notes of damage in sealed segments. */
     public DamageNotes notes() {
         return notes;
@@ -285,7 +292,7 @@ public final class Bucket implements AutoCloseable {
     }
 
     private void load(RecoveredBucket recovered) throws IOException {
-        BucketStore store = recovered.open(progress.readBytes::add);
+        BucketStore store = recovered.open(progress.readBytes::add, backPressure);
         findings = recovered.findings();
         progress.onDone();
         state = new Open(store); // damage is known by now

@@ -9,6 +9,7 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.OpenIndex;
+import io.sierra.storage.internal.BackPressureCounts.Cause;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.FrameEncoder;
@@ -96,6 +97,7 @@ final class BucketWriter implements AutoCloseable {
     @Published private volatile @Nullable String indexingFailure;
 
     @Published private volatile @Nullable String failure;
+    private Cause lastBackPressureCause = Cause.UNCOMMITTED;
     private final Counter syncs = new Counter();
     private final DurationCounts syncTimes = new DurationCounts();
     private final Counter writtenBytes = new Counter();
@@ -169,7 +171,7 @@ final class BucketWriter implements AutoCloseable {
     @Nullable Failure makeRoomForAppend(PartitionLog log, int lengthBytes) throws IOException {
         return mayWait(log, lengthBytes, 0, longest / BucketStore.REPLICATED_PART)
                 ? makeRoom(lengthBytes)
-                : new Failure.MailboxFull(bucketId);
+                : backPressure(Cause.UNCOMMITTED);
     }
 
     /**
@@ -339,7 +341,7 @@ final class BucketWriter implements AutoCloseable {
         if (refusal != null) {
             return refusal;
         }
-        requireInPlace(); // the next one would pass this check
+        checkFilesInPlace(); // the next one would pass this check
         SegmentWriter ended = segmentWriter;
         assert ended.durableEnd() == ended.stagedEnd() : "a segment with a successor is complete";
         CarriedEntries carried = CarriedEntries.read(files, ended.segment(), logs, erasures);
@@ -347,7 +349,7 @@ final class BucketWriter implements AutoCloseable {
         long headEnd =
                 SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(positions.size());
         if (headEnd + carried.lengthBytes() + neededBytes > files.segmentSizeBytes()) {
-            return new Failure.MailboxFull(bucketId); // a quorum makes room
+            return backPressure(Cause.UNCOMMITTED); // a quorum makes room
         }
         SegmentId next = ended.segment().next();
         Shortage shortage = shortageOfSegment(reserve, carried.lengthBytes());
@@ -440,6 +442,16 @@ final class BucketWriter implements AutoCloseable {
         return rollOver(/* neededBytes= */ 0, isToCut, Reserve.DELETION) == null;
     }
 
+    private Failure backPressure(Cause cause) {
+        lastBackPressureCause = cause;
+        return new Failure.MailboxFull(bucketId);
+    }
+
+    /** Returns the cause of the latest {@link Failure.MailboxFull} that this writer returned. */
+    Cause lastBackPressureCause() {
+        return lastBackPressureCause;
+    }
+
     private boolean tooManySealsPending() {
         return index.pendingSeals() >= MAX_PENDING_SEALS;
     }
@@ -448,7 +460,7 @@ final class BucketWriter implements AutoCloseable {
     private Failure whileSealsArePending() {
         String failed = index.sealingError();
         if (failed == null) {
-            return new Failure.MailboxFull(bucketId);
+            return backPressure(Cause.INDEXING);
         }
         indexingFailure = failed;
         return shortageOfSegment() instanceof Shortage.DiskFull
@@ -591,11 +603,11 @@ final class BucketWriter implements AutoCloseable {
      * Checks that the segment is still where it was opened, and nobody else's. After an error the
      * bucket takes no more writes.
      */
-    void requireInPlace() throws IOException {
+    void checkFilesInPlace() throws IOException {
         requireWorking();
         requireLock();
         try {
-            segmentWriter.requireInPlace();
+            segmentWriter.checkFilesInPlace();
         } catch (IOException e) {
             fail(e);
             throw e;

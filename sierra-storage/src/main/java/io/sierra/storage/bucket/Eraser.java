@@ -64,12 +64,6 @@ final class Eraser implements AutoCloseable {
 
     private static final int NO_SEGMENT = -1;
 
-    /**
-     * Number of segments from which expiries alone end an open segment at most once a day. Segments
-     * are never removed.
-     */
-    private static final int MANY_SEGMENTS = 2_000;
-
     /** Free space below which a segment cannot grow without using the reserve. */
     private static final long MIN_FREE_BYTES =
             SegmentAllocator.RESERVED_BYTES + SegmentAllocator.STEP_BYTES;
@@ -102,8 +96,8 @@ final class Eraser implements AutoCloseable {
     @Published private volatile int segmentsLeft;
     @Published private volatile int segmentToEnd = NO_SEGMENT;
 
-    /** The last segment that was ended for a batch. Bucket's thread only. */
-    private int lastEndedSegment = NO_SEGMENT;
+    /** Bucket's thread only. */
+    private final CompactionThrottle throttle = new CompactionThrottle();
 
     /** Free space on the disk at the last check. */
     @Published private volatile long usableBytes = Long.MAX_VALUE;
@@ -270,12 +264,8 @@ final class Eraser implements AutoCloseable {
             task.request(); // thousands of them would hold up appends
         }
         checkSpace();
-
-        boolean addsSegment = openSegment >= MANY_SEGMENTS && openSegment == lastEndedSegment + 1;
-        return waiting.hasDue(
-                now,
-                Math.max(files.eraseDelayMillis(), addsSegment ? TimeUnit.DAYS.toMillis(1) : 0),
-                isUrgent());
+        long intervalMillis = throttle.intervalMillis(openSegment, files.eraseDelayMillis());
+        return waiting.hasDue(now, intervalMillis, isUrgent());
     }
 
     private void checkSpace() {
@@ -316,9 +306,9 @@ final class Eraser implements AutoCloseable {
         waiting.onDurable();
         task.request();
         if (openSegment == segmentToEnd) {
-            lastEndedSegment = openSegment;
+            throttle.onRollRequested(openSegment);
         }
-        return openSegment == lastEndedSegment;
+        return throttle.isRollRequested(openSegment);
     }
 
     /** Notes why the open segment cannot end; null if it can, or need not. */

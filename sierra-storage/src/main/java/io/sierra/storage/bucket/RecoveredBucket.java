@@ -4,6 +4,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
+import io.sierra.storage.internal.BackPressureCounts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -110,7 +111,7 @@ final class RecoveredBucket implements AutoCloseable {
      * @throws IOException if a segment cannot be read or an index not be written, or after {@link
      *     #cancel}
      */
-    BucketStore open(LongConsumer readBytes) throws IOException {
+    BucketStore open(LongConsumer readBytes, BackPressureCounts backPressure) throws IOException {
         BucketIndex index = parts.indexes().finish(parts.openIndex(), readBytes);
         reportOutOfService();
         BucketWriter writer =
@@ -133,7 +134,8 @@ final class RecoveredBucket implements AutoCloseable {
                 parts.logs().values(),
                 cacheBytes,
                 random,
-                quorum);
+                quorum,
+                backPressure);
     }
 
     /** Cancels {@link #open}. Any thread. */

@@ -224,7 +224,7 @@ final class SegmentWriter implements AutoCloseable {
     }
 
     /** Fails if the next start would not find what is written here. */
-    void requireInPlace() throws IOException {
+    void checkFilesInPlace() throws IOException {
         if (!file.isInPlace()) {
             throw new IOException(file.name() + " was deleted, replaced or unmounted");
         }

@@ -7,11 +7,14 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.TestOptions;
+import io.sierra.storage.internal.BackPressureCounts;
+import io.sierra.storage.internal.BackPressureCounts.Cause;
 import io.sierra.storage.io.Faults;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
@@ -166,6 +169,23 @@ final class BucketAgentTest {
         assertThatThrownBy(() -> agent.doWork(start)).hasMessage("planted");
         agent.doWork(start);
         assertThat(syncsAtAnswer).containsExactly(1L);
+    }
+
+    @Test
+    void offer_toFullMailbox_isRejectedAndCounted() {
+        BucketAgent agent = agent(SyncPolicy.ALWAYS);
+        for (int i = 0; i < BucketAgent.MAILBOX_CAPACITY; i++) {
+            offer(agent, sink);
+        }
+        BackPressureCounts counts = store.buckets().getFirst().backPressure();
+        assertThat(counts.get(Cause.WRITER_QUEUE)).isZero();
+        PartitionKey key = event().streamId().defaultPartitionKey();
+        AppendRequest request = new AppendRequest(key, List.of(event()), List.of(), sink) {};
+
+        assertThat(agent.offer(request)).isEqualTo(new Failure.MailboxFull(0));
+        agent.close();
+        assertThat(agent.offer(request)).isEqualTo(new Failure.ShuttingDown());
+        assertThat(counts.get(Cause.WRITER_QUEUE)).isEqualTo(1);
     }
 
     private BucketAgent agent(SyncPolicy policy) {

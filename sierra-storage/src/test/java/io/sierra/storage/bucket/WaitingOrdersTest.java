@@ -59,6 +59,36 @@ final class WaitingOrdersTest {
         assertThat(carryOut(NOW + HOUR)).containsExactly(later);
     }
 
+    @Test
+    void trims_inBucketWithManySegments_areDueOnceADay() {
+        int many = CompactionThrottle.MANY_SEGMENTS;
+
+        assertThat(hoursUntilNextBatch(/* rolled= */ many - 2, /* open= */ many - 1)).isEqualTo(1);
+        assertThat(hoursUntilNextBatch(/* rolled= */ many - 1, /* open= */ many)).isEqualTo(24);
+    }
+
+    @Test
+    void trims_afterASegmentFilledUp_areNotLimitedToOnceADay() {
+        int many = CompactionThrottle.MANY_SEGMENTS;
+
+        assertThat(hoursUntilNextBatch(/* rolled= */ many, /* open= */ many + 2)).isEqualTo(1);
+    }
+
+    /** Returns how long a trim waits after a compaction has rolled the given segment. */
+    private int hoursUntilNextBatch(int rolled, int open) {
+        CompactionThrottle throttle = new CompactionThrottle();
+        throttle.onRollRequested(rolled);
+        waiting.onBegin(/* hasExpiries= */ true, NOW);
+        waiting.onEnd(waiting.all(), Map.of(), NOW);
+        trim(NOW);
+        long interval = throttle.intervalMillis(open, HOUR);
+        int hours = 0;
+        while (hours < 48 && !waiting.hasDue(NOW + hours * HOUR, interval, /* isUrgent= */ false)) {
+            hours++;
+        }
+        return hours;
+    }
+
     /** No limit holds a replica back that catches up: it gets all orders that were ever given. */
     @Test
     void manyOldExpiries_areDueAtOnce() {

@@ -84,7 +84,7 @@ final class DumpOfErasedEventsTest {
             sync(replica);
             if (isSealed) {
                 replica.endSegmentSoon(0);
-                replica.requireInPlace();
+                replica.runMaintenance();
                 sync(replica);
                 assertThat(replica.status().segments()).isEqualTo(2);
             }

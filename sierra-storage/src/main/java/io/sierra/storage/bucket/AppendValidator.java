@@ -1,0 +1,201 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.CurrentVersion;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.Features;
+import io.sierra.storage.bucket.StreamHeads.StreamEnd;
+import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.read.StreamKey;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates a transaction against the current heads of its streams, and assigns its event ids,
+ * stream versions and timestamps. Each method returns the reason for rejecting the transaction, or
+ * null if the check passes.
+ */
+@OwnedBy(OwnedBy.Role.BUCKET)
+final class AppendValidator {
+    /** Largest timestamp that fits in a frame, which stores nanoseconds in a signed long. */
+    private static final long MAX_TIMESTAMP_MILLIS = Long.MAX_VALUE / BucketStore.NANOS_PER_MILLI;
+
+    private final int bucketId;
+    private final StreamHeads heads;
+    private final XaddRules xadd;
+    private final FeatureGate features;
+    private final RandomGenerator random;
+    private final long maxTransactionBytes;
+
+    AppendValidator(
+            int bucketId,
+            StreamHeads heads,
+            FeatureGate features,
+            RandomGenerator random,
+            long maxTransactionBytes) {
+        this.bucketId = bucketId;
+        this.heads = heads;
+        this.xadd = new XaddRules(heads);
+        this.features = features;
+        this.random = random;
+        this.maxTransactionBytes = maxTransactionBytes;
+    }
+
+    /** Validates the events and stream checks in order, filling in the transaction's arrays. */
+    @Nullable Failure validateAndAssign(Transaction transaction, long nowMillis)
+            throws IOException {
+        Map<StreamKey, StreamEnd> earlier =
+                transaction.restsOnItself() ? new HashMap<>() : Map.of();
+        PartitionKey key = transaction.partitionKey();
+        int partitionId = transaction.partitionId();
+        for (int i = 0; i < transaction.size(); i++) {
+            Failure failure = validateChecksBefore(transaction, i, earlier);
+            if (failure != null) {
+                return failure;
+            }
+            NewEvent event = transaction.events().get(i);
+            StreamKey stream = transaction.streams[i];
+            StreamEnd head = earlier.get(stream);
+            if (head == null) {
+                head = heads.find(partitionId, event.streamId(), stream, key);
+            }
+            failure = validateEvent(partitionId, event, key, head);
+            if (failure == null && head != null && !head.partitionKey().equals(key)) {
+                failure = enableTakeovers();
+            }
+            if (failure != null) {
+                return failure;
+            }
+            long requested = XaddRules.requestedMillis(event);
+            long millis = requested == NewEvent.NOW ? nowMillis : requested;
+            if (head != null && XaddRules.appliesTo(event)) {
+                millis = heads.notBeforeLast(millis, partitionId, event.streamId(), head);
+                failure = XaddRules.validateTimestamp(requested, millis);
+                if (failure != null) {
+                    return failure;
+                }
+            }
+            EventId id = event.id();
+            transaction.ids[i] = id != null ? id : EventId.generate(nowMillis, key.hash(), random);
+            transaction.streamVersions[i] = head == null ? 0 : head.streamVersion() + 1;
+            transaction.timestampsNanos[i] = millis * BucketStore.NANOS_PER_MILLI;
+            if (transaction.restsOnItself()) {
+                earlier.put(stream, new StreamEnd(transaction.streamVersions[i], key, 0, millis));
+            }
+        }
+        Failure failure = validateChecksBefore(transaction, transaction.size(), earlier);
+        if (failure != null) {
+            return failure;
+        }
+        return transaction.frameLengthBytes() > maxTransactionBytes
+                ? new Failure.TransactionTooLarge(
+                        transaction.frameLengthBytes(), maxTransactionBytes)
+                : null;
+    }
+
+    /**
+     * Marks the store so that older releases refuse to open it: they stop reading a system stream
+     * at events with a client's key, and would miss the tombstones and users that follow.
+     */
+    private @Nullable Failure enableTakeovers() {
+        try {
+            return features.allow(Features.TAKEOVERS, /* isNew= */ true);
+        } catch (IOException e) {
+            return new Failure.AllocationFailed(bucketId, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Validates the stream checks that directly precede the event with the given index. */
+    private @Nullable Failure validateChecksBefore(
+            Transaction transaction, int event, Map<StreamKey, StreamEnd> earlier)
+            throws IOException {
+        PartitionKey key = transaction.partitionKey();
+        int partitionId = transaction.partitionId();
+        Failure failure = null;
+        StreamCheck check = transaction.nextCheck(event);
+        while (check != null && failure == null) {
+            StreamKey stream = StreamKey.of(check.streamId(), partitionId);
+            StreamEnd head = earlier.get(stream);
+            if (head == null) {
+                head = heads.find(partitionId, check.streamId(), stream, key);
+            }
+            // A tombstone has its own partition key, but may check a stream with any key.
+            PartitionKey streamKey =
+                    head != null && transaction.isErasure() ? head.partitionKey() : key;
+            failure =
+                    validateVersion(
+                            partitionId,
+                            check.streamId(),
+                            check.expectedVersion(),
+                            streamKey,
+                            head);
+            check = transaction.nextCheck(event);
+        }
+        return failure;
+    }
+
+    private @Nullable Failure validateEvent(
+            int partitionId, NewEvent event, PartitionKey key, @Nullable StreamEnd head)
+            throws IOException {
+        if (event.name().length > NewEvent.MAX_NAME_LENGTH_BYTES) {
+            return new Failure.InvalidArgument(
+                    "event name must be at most 255 bytes, but is " + event.name().length);
+        }
+        if (XaddRules.requestedMillis(event) < NewEvent.NOW
+                || event.timestampMillis() > MAX_TIMESTAMP_MILLIS) {
+            return new Failure.InvalidArgument(
+                    "timestamp must be 0 to %d milliseconds, but is %d"
+                            .formatted(MAX_TIMESTAMP_MILLIS, event.timestampMillis()));
+        }
+        if (!XaddRules.appliesTo(event)) {
+            return validateVersion(
+                    partitionId, event.streamId(), event.expectedVersion(), key, head);
+        }
+        Failure failure = XaddRules.validateFirstEntry(event, key, head);
+        if (failure != null) {
+            return failure;
+        }
+        failure =
+                validateVersion(partitionId, event.streamId(), event.expectedVersion(), key, head);
+        return failure instanceof Failure.WrongExpectedVersion
+                        && xadd.existsThroughGroups(partitionId, event, key)
+                ? null
+                : failure;
+    }
+
+    private @Nullable Failure validateVersion(
+            int partitionId,
+            StreamId stream,
+            ExpectedVersion expected,
+            PartitionKey key,
+            @Nullable StreamEnd head)
+            throws IOException {
+        CurrentVersion current = CurrentVersion.EMPTY;
+        if (head != null && head.partitionKey().equals(key)) {
+            // An exact version is compared with the last event, even if that event has expired.
+            boolean testsExistence =
+                    expected instanceof ExpectedVersion.Empty
+                            || expected instanceof ExpectedVersion.Exists;
+            if (!testsExistence
+                    || !features.has(Features.EXPIRED)
+                    || !heads.hasExpired(partitionId, stream, head)) {
+                current = new CurrentVersion(head.streamVersion());
+            }
+        } else if (head != null && !OwnStreams.isOwnKey(stream, key)) {
+            // Only the server's key may take over a system stream that a client has written to.
+            return new Failure.PartitionKeyConflict(head.partitionKey(), key);
+        }
+        return expected.isMetBy(current)
+                ? null
+                : new Failure.WrongExpectedVersion(stream, key, expected, current);
+    }
+}

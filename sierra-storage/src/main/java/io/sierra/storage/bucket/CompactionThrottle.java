@@ -1,0 +1,30 @@
+package io.sierra.storage.bucket;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Limits how often trims start a compaction. Compacting the open segment rolls it, and segments are
+ * never removed, so a bucket with many segments compacts trims at most once a day. The limit does
+ * not apply if a segment was rolled for another reason since the last compaction.
+ */
+final class CompactionThrottle {
+    /** Number of sealed segments from which the daily limit applies. */
+    static final int MANY_SEGMENTS = 2_000;
+
+    private int lastRolledSegment = -1;
+
+    /** Records that a compaction needs the open segment to be rolled. */
+    void onRollRequested(int openSegment) {
+        lastRolledSegment = openSegment;
+    }
+
+    boolean isRollRequested(int openSegment) {
+        return openSegment == lastRolledSegment;
+    }
+
+    /** Returns the minimum time between two compactions of expired events. */
+    long intervalMillis(int openSegment, long eraseDelayMillis) {
+        boolean isLimited = openSegment >= MANY_SEGMENTS && openSegment == lastRolledSegment + 1;
+        return Math.max(eraseDelayMillis, isLimited ? TimeUnit.DAYS.toMillis(1) : 0);
+    }
+}
