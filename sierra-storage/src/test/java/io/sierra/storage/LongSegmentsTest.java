@@ -303,6 +303,35 @@ final class LongSegmentsTest {
     }
 
     @Test
+    void repair_sealedSegmentIndexedOnlyInParts_rebuildsItsIndex() throws IOException {
+        appendAndSettle(SEGMENT_EVENTS - 1);
+        Map<String, byte[]> parts = new HashMap<>();
+        for (String name : disk.list(FIRST_SEGMENT)) {
+            if (name.startsWith("part-")) {
+                parts.put(name, AtomicFile.read(disk, FIRST_SEGMENT + "/" + name));
+            }
+        }
+        appendAndSettle(SEGMENT_EVENTS + 3 * PART_EVENTS);
+        kill();
+        StoreOnDisk.reindex(disk); // splits the merged index into one per segment
+        // A crash can leave the first segment in parts although the second has its index.
+        for (String name : List.of("index.eidx", "partition.pidx", "stream.sidx")) {
+            disk.delete(FIRST_SEGMENT + "/" + name);
+        }
+        for (Map.Entry<String, byte[]> part : parts.entrySet()) {
+            AtomicFile.write(disk, FIRST_SEGMENT + "/" + part.getKey(), part.getValue());
+        }
+        byte[] third = AtomicFile.read(disk, StoreOnDisk.dataFile(2));
+        int corrupt = new String(third, StandardCharsets.ISO_8859_1).indexOf("event 163");
+        disk.flipBits(StoreOnDisk.dataFile(2), corrupt, 1);
+
+        acceptLoss();
+
+        assertThat(Heard.ofVerify(disk).findings).isEmpty();
+        assertThat(disk.exists(FIRST_SEGMENT + "/stream.sidx")).isTrue();
+    }
+
+    @Test
     void damageThatAReadMeetsBeforeTheLastBookmark_isReported() throws IOException {
         appendAndSettle(3 * PART_EVENTS + 5);
         List<Long> reported = new ArrayList<>();

@@ -9,6 +9,7 @@ import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.index.Bookmarks;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.io.AtomicFile;
@@ -156,11 +157,15 @@ public final class RepairRun {
         makeIndexes(indexes);
     }
 
-    /** Deletes tables that no check compares: they may lack events that can be read again. */
-    private void deleteParts() throws IOException {
+    private Set<Integer> repairedBuckets() {
         Set<Integer> buckets = new TreeSet<>(plan.backInService().keySet());
         plan.segments().forEach(segment -> buckets.add(segment.id().bucketId()));
-        for (int bucketId : buckets) {
+        return buckets;
+    }
+
+    /** Deletes tables that no check compares: they may lack events that can be read again. */
+    private void deleteParts() throws IOException {
+        for (int bucketId : repairedBuckets()) {
             IndexFiles.deleteParts(device, SegmentId.bucketDirectory(bucketId));
         }
     }
@@ -236,6 +241,7 @@ public final class RepairRun {
             IntStream.rangeClosed(index.firstSegment(), index.lastSegment()).forEach(ofBucket::add);
         }
         addThoseOfAcceptedLosses(segments);
+        addSegmentsIndexedInParts(segments);
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket : segments.entrySet()) {
             addRestOfRuns(bucket.getKey(), bucket.getValue());
             addMissing(bucket.getKey(), bucket.getValue());
@@ -255,6 +261,22 @@ public final class RepairRun {
                 if (id.segmentNumber() < found.size() - 1 // the last one has no index
                         && found.get(id.segmentNumber()).hasSuccessor()) {
                     ofBucket.add(id.segmentNumber());
+                }
+            }
+        }
+    }
+
+    /** Adds the sealed segments that {@link #deleteParts} would leave without an index. */
+    private void addSegmentsIndexedInParts(Map<Integer, NavigableSet<Integer>> segments)
+            throws IOException {
+        for (int bucketId : repairedBuckets()) {
+            String directory = SegmentId.bucketDirectory(bucketId);
+            for (SegmentFile segment : store.segments(bucketId)) {
+                int number = segment.id().segmentNumber();
+                if (segment.hasSuccessor()
+                        && runOf(bucketId, number).isEmpty()
+                        && new Bookmarks(device, directory, number).hasParts()) {
+                    segments.computeIfAbsent(bucketId, _ -> new TreeSet<>()).add(number);
                 }
             }
         }
