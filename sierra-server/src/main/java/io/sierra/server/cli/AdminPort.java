@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens the admin port of a server. */
+/** Opens the HTTP port that serves metrics, health checks and the console. */
 final class AdminPort {
     private static final Logger LOG = LoggerFactory.getLogger(AdminPort.class);
 
     private AdminPort() {}
 
     /**
-     * Opens the port beside a running server. A default address that cannot be had does not prevent
-     * the start.
+     * Starts the admin listener for a running server. Failing to bind the default address only logs
+     * a warning.
      *
-     * @return null if there is none
-     * @throws CommandFailedException if somebody has asked for an address that cannot be had
+     * @return null if the admin port is disabled or its default address is unavailable
+     * @throws CommandFailedException if an explicitly configured address cannot be bound
      */
     static @Nullable AdminListener open(Settings.Admin settings, Node node, SierraServer server) {
         HostAndPort address = settings.address();

@@ -19,28 +19,28 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** Assembles the commands for picocli. */
+/** Builds the picocli command tree of {@code sierradb}. */
 final class CommandLineFactory {
-    /** Width in columns. */
-    private static final int HELP_WIDTH = 100;
+    private static final int HELP_WIDTH_COLUMNS = 100;
 
-    private static final Set<String> PASSED_ON = Set.of("--dir", "--config");
+    private static final Set<String> FORWARDED_FLAGS = Set.of("--dir", "--config");
 
     private CommandLineFactory() {}
 
-    /** Creates the command that starts a server, and the subcommands, which start none. */
+    /** Creates the root command, which starts the server, and its subcommands. */
     static CommandLine create(Host host, ServerCommand server) {
-        CommandLine commandLine = new CommandLine(new Start(server).spec);
+        CommandLine commandLine = new CommandLine(new StartCommand(server).spec);
         TransferCommands.create().forEach(commandLine::addSubcommand);
         StoreCommands.create(host).forEach(commandLine::addSubcommand);
         commandLine.addSubcommand(
                 new CommandLine(new ClusterCommand()).addSubcommand(new RecoverCommand(host)));
-        commandLine.setAllowSubcommandsAsOptionParameters(true); // a directory may have such a name
-        commandLine.setExpandAtFiles(false); // a stream may have a name like @x
+        commandLine.setAllowSubcommandsAsOptionParameters(
+                true); // a directory may be named "backup"
+        commandLine.setExpandAtFiles(false); // a stream id may start with @
         commandLine.setExecutionStrategy(parsed -> {
             if (parsed.hasSubcommand()) {
-                Logging.useStandardError();
-                passFlagsOn(parsed);
+                LogControl.useStandardError();
+                forwardFlags(parsed);
             }
             return new CommandLine.RunLast().execute(parsed);
         });
@@ -48,49 +48,50 @@ final class CommandLineFactory {
             if (failed.getCommand() instanceof ToolCommand command) {
                 command.clearProgress();
             }
-            Failures.print(failure, failed.getErr());
-            return failed.getCommand() instanceof Start
-                    ? ServiceManager.exitCodeOf(failure, host.environment())
+            FailurePrinter.print(failure, failed.getErr());
+            return failed.getCommand() instanceof StartCommand
+                    ? SystemdNotifier.exitCodeOf(failure, host.environment())
                     : CommandLine.ExitCode.SOFTWARE;
         });
-        commandLine.setParameterExceptionHandler((wrong, _) -> {
-            WrongUsage.print(wrong);
+        commandLine.setParameterExceptionHandler((usageError, _) -> {
+            UsageErrorPrinter.print(usageError);
             return CommandLine.ExitCode.USAGE;
         });
         return commandLine;
     }
 
     /**
-     * Gives a subcommand the {@code --dir} and {@code --config} that stand before it, or it would
-     * work on another store. The server's other flags mean nothing to it.
+     * Forwards {@code --dir} and {@code --config} to the subcommand if they precede it, as the
+     * subcommand would otherwise use the wrong store. Warns that other server flags are ignored.
      */
-    private static void passFlagsOn(ParseResult parsed) {
+    private static void forwardFlags(ParseResult parsed) {
         CommandLine command = parsed.asCommandLineList().getLast();
         for (OptionSpec flag : parsed.matchedOptions()) {
             String name = flag.longestName();
-            OptionSpec own = command.getCommandSpec().findOption(name);
+            OptionSpec subcommandOption = command.getCommandSpec().findOption(name);
             if (flag.type() != String.class) {
                 continue; // --help and --version
             }
-            if (own == null || !PASSED_ON.contains(name)) {
+            if (subcommandOption == null || !FORWARDED_FLAGS.contains(name)) {
                 command.getErr()
                         .printf(
                                 "sierradb: ignoring %s before %s: this flag applies only to the"
                                         + " server%n",
                                 name, command.getCommandName());
-            } else if (!command.getParseResult().hasMatchedOption(own)) {
+            } else if (!command.getParseResult().hasMatchedOption(subcommandOption)) {
                 String value = flag.getValue();
-                own.setValue(own.type() == Path.class ? Path.of(value) : value);
+                subcommandOption.setValue(
+                        subcommandOption.type() == Path.class ? Path.of(value) : value);
             }
         }
     }
 
-    /** Command that picocli calls to start a server; its spec knows what picocli has read. */
-    private static final class Start implements Callable<Integer> {
+    /** The root command, which starts the server with the flags that picocli has parsed. */
+    private static final class StartCommand implements Callable<Integer> {
         final CommandSpec spec = serverSpec(this);
         private final ServerCommand server;
 
-        Start(ServerCommand server) {
+        StartCommand(ServerCommand server) {
             this.server = server;
         }
 
@@ -108,7 +109,7 @@ final class CommandLineFactory {
                         .mixinStandardHelpOptions(true)
                         .versionProvider(new Version());
         spec.usageMessage()
-                .width(HELP_WIDTH)
+                .width(HELP_WIDTH_COLUMNS)
                 .description(
                         "Run the SierraDB server, an event store that speaks the Redis protocol.",
                         "Flags override environment variables such as SIERRA_SYNC_POLICY, and"
@@ -142,9 +143,9 @@ final class CommandLineFactory {
     }
 
     /**
-     * Reads a server's flags as picocli has parsed them.
+     * Returns the server flags that picocli has parsed.
      *
-     * @throws ParameterException if a level of the log is unknown
+     * @throws ParameterException if {@code --log} names an unknown level
      */
     static ServerArguments arguments(CommandLine commandLine) {
         ParseResult parsed = commandLine.getParseResult();

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 
-/** Writes each message as a JSON object in one line, whatever the message contains. */
+/** Formats each log event as a single line of JSON, even if the message has line breaks. */
 final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
     private final JsonFactory factory = new JsonFactory();
 

@@ -10,8 +10,9 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Configures logback: plain lines on standard output, own messages from INFO, those of libraries
- * from WARN. Reading XML instead would take longer than all the rest of a start without data.
+ * Configures logback to write plain lines to standard output, at level INFO for SierraDB and WARN
+ * for libraries. Parsing an XML configuration would more than double an empty server's startup
+ * time.
  */
 public final class LogConfigurator extends ContextAwareBase implements Configurator {
     @Override
@@ -34,7 +35,7 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
         var root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(console);
-        Logging.OWN_LOGGERS.forEach(name -> context.getLogger(name).setLevel(Level.INFO));
+        LogControl.OWN_LOGGERS.forEach(name -> context.getLogger(name).setLevel(Level.INFO));
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 }

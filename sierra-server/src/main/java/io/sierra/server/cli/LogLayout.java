@@ -8,9 +8,9 @@ import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 
 /**
- * Writes each message as a line: time in UTC, level, logger, text; then the stack trace, if there
- * is one. This is code because the classes that parse a pattern and format its time take more than
- * a tenth of a start without data to load.
+ * Formats each log event as UTC time, level, logger and message, followed by any stack trace.
+ * Logback's pattern layout is avoided because loading its classes takes over a tenth of an empty
+ * server's startup time.
  */
 final class LogLayout extends LayoutBase<ILoggingEvent> {
     private static final int LEVEL_LENGTH = 6;
@@ -34,7 +34,7 @@ final class LogLayout extends LayoutBase<ILoggingEvent> {
         return line.toString();
     }
 
-    /** Time of the message, as 2026-12-17T08:05:03.007Z. */
+    /** Formats the event's timestamp, for example 2026-12-17T08:05:03.007Z. */
     static String timeOf(ILoggingEvent event) {
         StringBuilder time = new StringBuilder();
         appendTime(event.getTimeStamp(), time);

@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
 public final class Main {
     private Main() {}
 
-    /** Runs a command and ends the process with its exit code. */
+    /** Runs the command line and exits with its exit code. */
     public static void main(String[] arguments) {
-        // Comes first: with too few open files no other class can be loaded.
+        // Must come first: if the open file limit is too low, no other class can be loaded.
         exitIf(OpenFileLimit.ofThisProcess().problem());
         exitIf(
-                NameEncoding.ofThisProcess()
+                LocaleEncoding.ofThisProcess()
                         .problem(arguments, System.getenv(), System.getProperty("user.dir", "")));
-        // Numbers look the same in all replies, reports and logs, whatever the user's locale is.
+        // Format numbers in replies, reports and logs independently of the user's locale.
         Locale.setDefault(Locale.ROOT);
-        NodeLauncher launcher = new NodeLauncher(); // before others log, so that it sets logging up
+        NodeLauncher launcher = new NodeLauncher(); // initializes logging before anything logs
         System.exit(run(launcher, new StopSignal(), arguments));
     }
 
@@ -29,9 +29,9 @@ public final class Main {
         }
     }
 
-    /** Runs a command and returns its exit code. */
+    /** Runs the command line and returns its exit code. */
     static int run(ServerLauncher launcher, StopSignal stopSignal, String... arguments) {
-        return new Program(
+        return new CommandLineRunner(
                         Host.current(),
                         launcher,
                         stopSignal,

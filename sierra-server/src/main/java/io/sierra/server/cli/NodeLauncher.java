@@ -35,34 +35,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts a node and its front end. */
+/** Starts the real server: opens the node and starts its network listeners. */
 final class NodeLauncher implements ServerLauncher {
     private static final Logger LOG = LoggerFactory.getLogger(NodeLauncher.class);
 
     /**
-     * Most bytes to read for rebuilding indexes before a start is complete: less than a second.
-     * With segments up to this size clients never notice that a kill came before an index was
-     * written.
+     * Startup waits for index rebuilds that read at most this many bytes, which takes under a
+     * second. For segments up to this size, clients never notice an index lost in a crash.
      */
     private static final long MAX_REBUILD_BYTES_AT_START = 64L << 20;
 
-    /** Divisor of the memory for all connections: the part for one connection's appends. */
-    private static final int APPENDS_PART = 4;
+    /** One connection's in-flight appends may use a quarter of the memory for all connections. */
+    private static final int APPENDS_DIVISOR = 4;
 
-    private static final int PAGE_PART = 16;
+    private static final int PAGE_DIVISOR = 16;
 
-    /** Delay of the first pass: its list of all segments would hold up the first commands. */
+    /** Delays the first scrub pass, whose listing of all segments would slow the first commands. */
     private static final Duration SCRUB_DELAY = Duration.ofSeconds(10);
 
-    /** Delay before damage is confirmed, which takes partitions out of service until a repair. */
-    private static final Duration SCRUB_DOUBT = Duration.ofSeconds(10);
+    /**
+     * Wait before confirming corruption, which takes partitions offline until they are repaired.
+     */
+    private static final Duration SCRUB_RECHECK_DELAY = Duration.ofSeconds(10);
 
-    /** File name, beside the store. */
-    private static final String COPY_OF_USERS = "users.acl";
+    /** The local copy of the ACL users, in the data directory. */
+    private static final String USERS_COPY_FILE = "users.acl";
 
     @Override
     public void prepare() {
-        HeapLimit.ofThisProcess().leaveDirectMemory();
+        HeapBudget.ofThisProcess().limitNettyDirectMemory();
         Thread.ofPlatform().daemon().name("sierra-prepare").start(SierraServer::prepare);
     }
 
@@ -70,15 +71,15 @@ final class NodeLauncher implements ServerLauncher {
     public RunningServer launch(ServerConfig config) {
         Settings settings = config.settings();
         FrontEndOptions frontEnd = frontEndOptions(settings);
-        tellOfLimits(settings.limits(), frontEnd);
+        logReducedLimits(settings.limits(), frontEnd);
         TlsEntrance tls = TlsSetup.of(settings.tls());
-        requireOthersFree(settings);
+        requireAdminAndTlsFree(settings);
         LocalNode node = open(settings);
         try {
             AccessOptions access = accessOptions(settings);
             RetentionOptions retention =
                     RetentionOptions.DEFAULT.withEnabled(settings.erase().isRetentionEnabled());
-            Running running =
+            RunningNode running =
                     start(
                             settings,
                             node,
@@ -100,9 +101,9 @@ final class NodeLauncher implements ServerLauncher {
         }
     }
 
-    private static Running start(Settings settings, LocalNode node, SierraServer server) {
+    private static RunningNode start(Settings settings, LocalNode node, SierraServer server) {
         try {
-            return new Running(
+            return new RunningNode(
                     settings, node, server, AdminPort.open(settings.admin(), node, server));
         } catch (RuntimeException | Error e) {
             server.close();
@@ -110,30 +111,30 @@ final class NodeLauncher implements ServerLauncher {
         }
     }
 
-    private static void tellOfLimits(Settings.Limits wanted, FrontEndOptions frontEnd) {
-        HeapLimit heap = HeapLimit.ofThisProcess();
-        if (frontEnd.memoryBytes() < wanted.memoryBytes()) {
+    private static void logReducedLimits(Settings.Limits configured, FrontEndOptions frontEnd) {
+        HeapBudget heap = HeapBudget.ofThisProcess();
+        if (frontEnd.memoryBytes() < configured.memoryBytes()) {
             LOG.info(
                     "reduced limits.memory_bytes to {} from {} to fit the heap (SIERRA_HEAP) of {}"
                             + " bytes",
                     frontEnd.memoryBytes(),
-                    wanted.memoryBytes(),
+                    configured.memoryBytes(),
                     heap.bytes());
         }
         int connections = frontEnd.maxConnections();
-        if (connections < wanted.maxConnections()) {
-            boolean isForHeap = connections == heap.connections(wanted.maxConnections());
+        if (connections < configured.maxConnections()) {
+            boolean isLimitedByHeap = connections == heap.connections(configured.maxConnections());
             LOG.warn(
                     "accepting only {} connections instead of limits.max_connections = {}: {}",
                     connections,
-                    wanted.maxConnections(),
-                    isForHeap
+                    configured.maxConnections(),
+                    isLimitedByHeap
                             ? "the heap is too small (increase SIERRA_HEAP)"
                             : "the open file limit is too low (raise ulimit -n)");
         }
     }
 
-    /** Names address and setting: transports describe this failure in different words. */
+    /** Creates a uniform "address in use" error, since each transport words it differently. */
     static CommandFailedException cannotListen(
             HostAndPort address, String setting, String reason, IOException cause) {
         return new CommandFailedException(
@@ -149,7 +150,7 @@ final class NodeLauncher implements ServerLauncher {
         return tls != null && tls.isOnly() ? "network.tls_address" : "network.client_address";
     }
 
-    private record Running(
+    private record RunningNode(
             Settings settings, LocalNode node, SierraServer server, @Nullable AdminListener admin)
             implements RunningServer {
         @Override
@@ -159,11 +160,11 @@ final class NodeLauncher implements ServerLauncher {
 
         @Override
         public void onRestartNeeded(Runnable restart) {
-            node.onOtherLayout(this::mayHave, restart);
+            node.onOtherLayout(this::canAdopt, restart);
         }
 
-        /** Whether this layout agrees with all that the user has chosen. */
-        private boolean mayHave(Hello.Layout layout) {
+        /** Returns true if the cluster's layout matches every explicitly configured setting. */
+        private boolean canAdopt(Hello.Layout layout) {
             Settings.Partition partition = settings.partition();
             Settings.Segment segment = settings.segment();
             boolean fits =
@@ -183,7 +184,7 @@ final class NodeLauncher implements ServerLauncher {
         @Override
         public void close() {
             if (admin != null) {
-                admin.close(); // uses both of the others
+                admin.close(); // first, because it uses the node and the server
             }
             node.transferLeadership();
             // Order matters: accepted commands are answered first, then made durable.
@@ -201,33 +202,33 @@ final class NodeLauncher implements ServerLauncher {
             Settings.Cluster cluster = settings.cluster();
             return cluster == null
                     ? LocalNode.open(options)
-                    : openWithOthers(
+                    : openClusterNode(
                             options.withCluster(clusterOptions(settings, cluster)), cluster);
         } catch (IOException e) {
             throw new CommandFailedException(
                     "cannot open the data directory "
                             + settings.directory()
                             + ": "
-                            + Failures.reasonOf(e),
+                            + FailurePrinter.reasonOf(e),
                     e);
         }
     }
 
-    private static LocalNode openWithOthers(NodeOptions options, Settings.Cluster cluster)
+    private static LocalNode openClusterNode(NodeOptions options, Settings.Cluster cluster)
             throws IOException {
         HostAndPort address = cluster.address();
         requireFree(address, "network.cluster_address");
-        int second = address.port() + ClusterOptions.SECOND_PORT_OFFSET;
-        if (cluster.keys() == null && second <= HostAndPort.MAX_PORT) {
+        int secondPort = address.port() + ClusterOptions.SECOND_PORT_OFFSET;
+        if (cluster.keys() == null && secondPort <= HostAndPort.MAX_PORT) {
             requireFree(
-                    new HostAndPort(address.host(), second),
-                    "the port of network.cluster_address plus " + (second - address.port()));
+                    new HostAndPort(address.host(), secondPort),
+                    "the port of network.cluster_address plus " + (secondPort - address.port()));
         }
         return LocalNode.open(options);
     }
 
-    /** Checks the other addresses that the user has chosen, besides that of the clients. */
-    private static void requireOthersFree(Settings settings) {
+    /** Checks that the explicitly configured admin and TLS addresses are free. */
+    private static void requireAdminAndTlsFree(Settings settings) {
         HostAndPort admin = settings.admin().address();
         if (admin != null && settings.admin().isChosen()) {
             requireFree(admin, "network.admin_address");
@@ -239,8 +240,9 @@ final class NodeLauncher implements ServerLauncher {
     }
 
     /**
-     * Tries an address before a store is created, as a failed start would leave its settings fixed.
-     * Binding fails only if somebody listens there; without listening nobody accepts clients.
+     * Test-binds an address before the store is created, because a failed startup would leave a
+     * store with fixed settings behind. Binding fails only if another process listens there. The
+     * socket does not listen, so it accepts no clients.
      */
     private static void requireFree(HostAndPort address, String setting) {
         try (SocketChannel socket = SocketChannel.open()) {
@@ -255,7 +257,7 @@ final class NodeLauncher implements ServerLauncher {
     }
 
     static NodeOptions nodeOptions(Settings settings) {
-        HeapLimit heap = HeapLimit.ofThisProcess();
+        HeapBudget heap = HeapBudget.ofThisProcess();
         StoreOptions store =
                 StoreOptions.defaults()
                         .withPartitioning(settings.partition().count(), settings.bucket().count())
@@ -292,14 +294,16 @@ final class NodeLauncher implements ServerLauncher {
                 cluster.multicast(),
                 keys,
                 cluster.moveBytesPerSecond(),
-                reachable(addressForOthers(settings), cluster).toString(),
-                tls == null ? "" : reachable(tls.address(), cluster).toString(),
+                withoutWildcard(advertisedAddress(settings), cluster).toString(),
+                tls == null ? "" : withoutWildcard(tls.address(), cluster).toString(),
                 ServerFacts.productVersion(),
                 Duration.ofMillis(cluster.appendTimeoutMillis()));
     }
 
-    /** The clients' address for other machines: that of TLS if there is no other way for them. */
-    private static HostAndPort addressForOthers(Settings settings) {
+    /**
+     * Returns the client address to advertise: the TLS address if only that one is not loopback.
+     */
+    private static HostAndPort advertisedAddress(Settings settings) {
         HostAndPort plain = settings.network().clientAddress();
         Settings.Tls tls = settings.tls();
         return tls != null
@@ -309,8 +313,9 @@ final class NodeLauncher implements ServerLauncher {
                 : plain;
     }
 
-    /** Replaces a wildcard, which leads nowhere, by the host that the other nodes use. */
-    private static HostAndPort reachable(HostAndPort clientAddress, Settings.Cluster cluster) {
+    /** Replaces a wildcard host, which nobody can connect to, with the cluster address's host. */
+    private static HostAndPort withoutWildcard(
+            HostAndPort clientAddress, Settings.Cluster cluster) {
         return resolve(clientAddress).getAddress().isAnyLocalAddress()
                 ? new HostAndPort(cluster.address().host(), clientAddress.port())
                 : clientAddress;
@@ -321,7 +326,7 @@ final class NodeLauncher implements ServerLauncher {
         return new AccessOptions(
                 access.password(),
                 access.usersFile(),
-                settings.directory().resolve(COPY_OF_USERS),
+                settings.directory().resolve(USERS_COPY_FILE),
                 access.isProtected());
     }
 
@@ -337,12 +342,12 @@ final class NodeLauncher implements ServerLauncher {
                 SCRUB_DELAY,
                 settings.scrub().bytesPerSecond(),
                 Duration.ofHours(settings.scrub().intervalHours()),
-                SCRUB_DOUBT);
+                SCRUB_RECHECK_DELAY);
     }
 
     static FrontEndOptions frontEndOptions(Settings settings) {
         Settings.Limits limits = settings.limits();
-        HeapLimit heap = HeapLimit.ofThisProcess();
+        HeapBudget heap = HeapBudget.ofThisProcess();
         long memoryBytes = heap.clientBytes(limits.memoryBytes());
         int outputBytes = Math.toIntExact(limits.outputBufferBytes());
         FrontEndOptions defaults =
@@ -368,13 +373,13 @@ final class NodeLauncher implements ServerLauncher {
                                 settings.bucket().count(),
                                 settings.threads().eventLoops()),
                 limits.commandsInFlight(),
-                Math.min(limits.bytesInFlight(), memoryBytes / APPENDS_PART),
+                Math.min(limits.bytesInFlight(), memoryBytes / APPENDS_DIVISOR),
                 outputBytes,
                 outputBytes / 4,
                 memoryBytes,
                 settings.threads().read(),
                 defaults.readerQueueLength(),
-                (int) Math.min(limits.pageBytes(), memoryBytes / PAGE_PART),
+                (int) Math.min(limits.pageBytes(), memoryBytes / PAGE_DIVISOR),
                 limits.maxBlockMillis(),
                 UUID.randomUUID().toString(),
                 settings.stream().idsLikeOptions(),

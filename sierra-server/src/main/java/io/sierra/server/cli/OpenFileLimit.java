@@ -8,28 +8,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limit of the system for this process's open files, which include connections.
+ * The process's limit of open file descriptors, which include connections.
  *
- * <p>A server without free files cannot begin a segment or load a class. It therefore refuses to
- * start with too few, and limits its connections to leave enough.
+ * <p>A server that runs out of descriptors cannot create a segment or load a class. It therefore
+ * does not start if the limit is too low, and caps its connections to keep enough in reserve.
  *
- * @param files the limit; {@link Long#MAX_VALUE} if it is not known
+ * @param files the limit, or {@link Long#MAX_VALUE} if unknown
  */
 record OpenFileLimit(long files) {
-    /** Files of the program itself: its libraries, its logs, those of the JVM. */
-    private static final int PROGRAM = 112;
+    /** Descriptors for libraries, logs and the JVM. */
+    private static final int BASE_FILES = 112;
 
-    /** Files of a bucket: a segment and its allocator, and the same again during a roll-over. */
-    private static final int OF_BUCKET = 4;
+    /** A segment and its preallocator, doubled during a segment rollover. */
+    private static final int FILES_PER_BUCKET = 4;
 
-    /** Files of an event loop, which wait for sockets, timers and other threads. */
-    private static final int OF_EVENT_LOOP = 3;
+    /** Descriptors with which an event loop waits for sockets, timers and wake-ups. */
+    private static final int FILES_PER_EVENT_LOOP = 3;
 
-    private static final int FEWEST_CONNECTIONS = 16;
+    private static final int MIN_CONNECTIONS = 16;
     private static final Path LIMITS = Path.of("/proc/self/limits");
-    private static final String LINE = "Max open files";
+    private static final String LINE_PREFIX = "Max open files";
 
-    /** The limit of this process, if the system reports it. */
+    /** Returns the limit of this process, or no limit if the system does not report one. */
     static OpenFileLimit ofThisProcess() {
         try {
             return Files.isReadable(LIMITS)
@@ -43,8 +43,8 @@ record OpenFileLimit(long files) {
     /** Reads the limit from the lines of Linux's {@code /proc/self/limits}. */
     static OpenFileLimit of(List<String> lines) {
         for (String line : lines) {
-            if (line.startsWith(LINE)) {
-                String soft = line.substring(LINE.length()).strip().split(" +", 2)[0];
+            if (line.startsWith(LINE_PREFIX)) {
+                String soft = line.substring(LINE_PREFIX.length()).strip().split(" +", 2)[0];
                 return new OpenFileLimit(
                         soft.equals("unlimited") ? Long.MAX_VALUE : Long.parseLong(soft));
             }
@@ -52,24 +52,25 @@ record OpenFileLimit(long files) {
         return new OpenFileLimit(Long.MAX_VALUE);
     }
 
-    /** Reason why the program cannot even be loaded; null if it can. */
+    /** Returns an error message if the limit is too low even to load the server, else null. */
     @Nullable String problem() {
-        return files < PROGRAM ? tooFew(PROGRAM) : null;
+        return files < BASE_FILES ? tooFew(BASE_FILES) : null;
     }
 
     /**
-     * Number of connections that the limit allows.
+     * Returns the configured connection limit, reduced to fit the open file limit.
      *
-     * @param wanted most connections, as configured
-     * @return this number, or fewer if more would not leave enough files
-     * @throws CommandFailedException if there are too few files to serve at all
+     * @throws CommandFailedException if the open file limit is too low to run a server
      */
-    int connections(int wanted, int buckets, int eventLoops) {
-        long needed = PROGRAM + (long) OF_BUCKET * buckets + (long) OF_EVENT_LOOP * eventLoops;
-        if (files < needed + FEWEST_CONNECTIONS) {
-            throw new CommandFailedException(tooFew(needed + FEWEST_CONNECTIONS));
+    int connections(int configured, int buckets, int eventLoops) {
+        long needed =
+                BASE_FILES
+                        + (long) FILES_PER_BUCKET * buckets
+                        + (long) FILES_PER_EVENT_LOOP * eventLoops;
+        if (files < needed + MIN_CONNECTIONS) {
+            throw new CommandFailedException(tooFew(needed + MIN_CONNECTIONS));
         }
-        return (int) Math.min(wanted, files - needed);
+        return (int) Math.min(configured, files - needed);
     }
 
     private String tooFew(long needed) {

@@ -10,29 +10,29 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The flags that a server was started with and their values. */
+/** The command-line flags of the server, with their values. */
 final class ServerArguments {
     private final Map<ServerFlag, String> values;
-    private final List<Logging.Directive> log;
+    private final List<LogControl.LevelDirective> log;
 
     /**
-     * Takes flags by their names.
+     * Wraps parsed flag values.
      *
-     * @throws IllegalArgumentException if a level of the log is unknown; says which
+     * @throws IllegalArgumentException if {@code --log} names an unknown level
      */
     ServerArguments(Map<ServerFlag, String> values) {
         this.values = values;
         String levels = values.get(ServerFlag.LOG);
-        this.log = levels == null ? List.of() : Logging.Directive.parse(levels);
+        this.log = levels == null ? List.of() : LogControl.LevelDirective.parse(levels);
     }
 
     /**
-     * Reads arguments that are only flags of a server with their values, the usual way to start
-     * one. Picocli reads everything else: subcommands, help, other ways to write a flag, and wrong
-     * usage. Without picocli a start takes little more than half as long: it is compiled for Java
-     * 5, and classes of that age cannot be in the archive that {@code bin/class-archive.sh} makes.
+     * Fast path for the usual command line, which has only server flags and their values.
+     * Subcommands, help, other flag syntax and usage errors are left to picocli. Avoiding picocli
+     * almost halves the startup time: it is compiled for Java 5, and such classes cannot be in the
+     * CDS archive that {@code bin/class-archive.sh} creates.
      *
-     * @return null if picocli has to read them
+     * @return null if the arguments need picocli
      */
     static @Nullable ServerArguments parse(String... arguments) {
         Map<ServerFlag, String> values = new EnumMap<>(ServerFlag.class);
@@ -46,7 +46,7 @@ final class ServerArguments {
             String name = equals < 0 ? word : word.substring(0, equals);
             String value = equals < 0 ? words.next() : word.substring(equals + 1);
             ServerFlag flag = ServerFlag.named(name);
-            if (flag == null || !isPlain(value) || values.put(flag, value) != null) {
+            if (flag == null || !isLiteral(value) || values.put(flag, value) != null) {
                 return null;
             }
         }
@@ -57,8 +57,8 @@ final class ServerArguments {
         }
     }
 
-    /** Whether a value can be taken literally; flags and quotes cannot. */
-    private static boolean isPlain(String value) {
+    /** Returns true if the value is not empty and does not look like a flag or a quoted string. */
+    private static boolean isLiteral(String value) {
         return !value.isEmpty() && "-\"'".indexOf(value.charAt(0)) < 0;
     }
 
@@ -73,9 +73,9 @@ final class ServerArguments {
     }
 
     /**
-     * The configuration file, null if none was named.
+     * Returns the path given with {@code --config}, or null if the flag is absent.
      *
-     * @throws CommandFailedException if the name is not valid on this system
+     * @throws CommandFailedException if the path is not valid on this system
      */
     @Nullable Path configFile() {
         String file = values.get(ServerFlag.CONFIG);
@@ -87,8 +87,8 @@ final class ServerArguments {
         }
     }
 
-    /** Levels of the log that differ from the defaults. */
-    List<Logging.Directive> log() {
+    /** Returns the log levels set with {@code --log}. */
+    List<LogControl.LevelDirective> log() {
         return log;
     }
 

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code sierradb} without a subcommand. */
+/** {@code sierradb} without a subcommand: runs the server until it receives a stop signal. */
 final class ServerCommand {
     private static final Logger LOG = LoggerFactory.getLogger("sierradb");
 
-    /** Value that takes the place of a signal's name. */
+    /** A pseudo signal name with which the server requests its own restart. */
     private static final String RESTART = "restart";
 
     private final Host host;
@@ -39,21 +39,21 @@ final class ServerCommand {
         LOG.info("stopped");
     }
 
-    /** Runs a server once; returns false if it has to be started again. */
+    /** Runs the server once; returns true if it was stopped, false if it must be restarted. */
     private boolean runUntilStopped(ServerArguments arguments) throws Exception {
         ServerConfig config =
                 SettingsLoader.loadConfig(host, arguments.configFile(), arguments.settings());
         Settings settings = config.settings();
         if (settings.logFormat() == Settings.LogFormat.JSON) {
-            Logging.useJson();
+            LogControl.useJson();
         }
-        Logging.apply(arguments.log());
+        LogControl.apply(arguments.log());
         config.warnings().forEach(LOG::warn);
-        warnOfLazySync(settings.sync());
+        warnIfSyncIsUnsafe(settings.sync());
 
         try (RunningServer server = launcher.launch(config)) {
             LOG.info("{}", readyLine(settings, server));
-            ServiceManager.reportReady(host.environment());
+            SystemdNotifier.reportReady(host.environment());
             server.onRestartNeeded(() -> stopSignal.receive(RESTART));
             String signal = stopSignal.await();
             if (signal.equals(RESTART)) {
@@ -64,7 +64,7 @@ final class ServerCommand {
         return true;
     }
 
-    private static void warnOfLazySync(Settings.Sync sync) {
+    private static void warnIfSyncIsUnsafe(Settings.Sync sync) {
         switch (sync.policy()) {
             case ALWAYS -> {}
             case INTERVAL ->
@@ -81,7 +81,7 @@ final class ServerCommand {
 
     private static String readyLine(Settings settings, RunningServer server) {
         long startedAt = ManagementFactory.getRuntimeMXBean().getStartTime();
-        // The host is printed as configured: the system calls all addresses 0:0:0:0:0:0:0:0.
+        // Print the configured host, because the socket reports a wildcard as 0:0:0:0:0:0:0:0.
         HostAndPort address =
                 new HostAndPort(
                         settings.network().clientAddress().host(), server.address().getPort());
@@ -94,7 +94,7 @@ final class ServerCommand {
                 + (settings.partition().count() == 1 ? " partition" : " partitions")
                 + ", sync "
                 + settings.sync().policy().name().toLowerCase(Locale.ROOT)
-                + place(settings.cluster())
+                + describeNode(settings.cluster())
                 + tls(settings.tls())
                 + ", started in "
                 + (System.currentTimeMillis() - startedAt)
@@ -105,7 +105,7 @@ final class ServerCommand {
         return tls == null ? "" : ", TLS at " + tls.address();
     }
 
-    private static String place(Settings.@Nullable Cluster cluster) {
+    private static String describeNode(Settings.@Nullable Cluster cluster) {
         return cluster == null
                 ? ""
                 : ", node %d of %d at %s"

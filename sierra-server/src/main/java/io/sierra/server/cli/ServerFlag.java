@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flags of a server on the command line. {@link ServerArguments} reads them by this list, and
- * picocli explains them by it.
+ * The server's command-line flags. Both {@link ServerArguments} and picocli's options and help are
+ * derived from this list.
  */
 enum ServerFlag {
     ADMIN_ADDRESS(
@@ -105,7 +105,7 @@ enum ServerFlag {
     private final String valueLabel;
     private final String description;
 
-    @SuppressWarnings("ImmutableEnumChecker") // the type is List.of
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
     private final List<String> names;
 
     ServerFlag(@Nullable String setting, String valueLabel, String description, String... names) {
@@ -115,27 +115,25 @@ enum ServerFlag {
         this.names = List.of(names);
     }
 
-    /** The flag with this name, dashes included; null if there is none. */
+    /** Returns the flag with this name, such as {@code --dir}, or null if there is none. */
     static @Nullable ServerFlag named(String name) {
         return BY_NAME.get(name);
     }
 
-    /** Key of the setting that the flag sets; null if it sets none. */
+    /** Returns the configuration key that the flag overrides, or null if there is none. */
     @Nullable String setting() {
         return setting;
     }
 
-    /** Name of its value in the help. */
+    /** Returns the placeholder for the flag's value in the help text. */
     String valueLabel() {
         return valueLabel;
     }
 
-    /** Explanation in the help. */
     String description() {
         return description;
     }
 
-    /** Names on the command line. */
     List<String> names() {
         return names;
     }

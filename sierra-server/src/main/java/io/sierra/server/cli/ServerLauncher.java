@@ -4,28 +4,25 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.internal.ServerConfig;
 import java.net.InetSocketAddress;
 
-/** Starts a server. Separates the command line from all that it starts. */
+/** Starts a server. Decouples command-line handling from the server implementation. */
 interface ServerLauncher {
 
-    /** Prepares what needs no settings, on a thread of its own. */
+    /** Starts, in the background, initialization that does not depend on the settings. */
     default void prepare() {}
 
     /**
      * Opens the store and listens for clients.
      *
-     * @throws CommandFailedException if that is impossible; nothing is left behind then
+     * @throws CommandFailedException if startup fails, after releasing all resources
      */
     RunningServer launch(ServerConfig config);
 
     interface RunningServer extends AutoCloseable {
 
-        /** Address of the server, with the port that the system chose if any would do. */
+        /** Returns the bound address, including the actual port if port 0 was configured. */
         InetSocketAddress address();
 
-        /**
-         * Sets the callback for a server that has to be closed and launched again with settings
-         * that are gathered anew.
-         */
+        /** Sets the callback to run when the server must be relaunched with reloaded settings. */
         default void onRestartNeeded(Runnable restart) {}
 
         /** Completes accepted commands and makes them durable. */

@@ -6,17 +6,17 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Waits until the operator wants the process to end.
+ * Waits for SIGINT or SIGTERM.
  *
- * <p>A shutdown hook could stop the server, but cannot tell SIGTERM from an exit after a failure,
- * and so cannot choose the exit code. The JDK's only interface for signals is not supported, and
- * the compiler warns of it; it is reached by name. Where it is missing, SIGTERM ends the process
- * like any Java program, and the store recovers at the next start.
+ * <p>A shutdown hook cannot distinguish SIGTERM from an exit after a failure, so it could not
+ * choose the exit code. The JDK's only signal API is unsupported and causes a compiler warning, so
+ * it is called by reflection. If the API is missing, SIGTERM ends the process as in any Java
+ * program, and the store recovers at the next startup.
  */
 class StopSignal {
     private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
 
-    /** Starts to catch SIGINT and SIGTERM. */
+    /** Installs the handlers for SIGINT and SIGTERM. */
     void install() {
         handle("INT");
         handle("TERM");
@@ -27,7 +27,7 @@ class StopSignal {
         return received.take();
     }
 
-    /** Acts as if the signal of this name had arrived. */
+    /** Simulates the arrival of the named signal. */
     final void receive(String name) {
         received.add(name);
     }
@@ -53,7 +53,7 @@ class StopSignal {
             signal.getMethod("handle", signal, handler)
                     .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
         } catch (ReflectiveOperationException _) {
-            // Nothing is lost but the exit code, as said above.
+            // Without the signal API only the exit code differs; see the class comment.
         }
     }
 }

@@ -8,15 +8,15 @@ import io.sierra.server.tls.TlsFileException;
 import io.sierra.server.tls.TlsFiles;
 import org.jspecify.annotations.Nullable;
 
-/** Prepares TLS for clients. */
+/** Builds the TLS listener configuration for clients from the settings. */
 final class TlsSetup {
     private TlsSetup() {}
 
     /**
-     * Reads key and certificate.
+     * Loads the private key and the certificate.
      *
-     * @return null if clients cannot connect by TLS
-     * @throws CommandFailedException if a file is not what it should be; says which and why
+     * @return null if TLS is disabled
+     * @throws CommandFailedException if a key or certificate file is missing or invalid
      */
     static @Nullable TlsEntrance of(Settings.@Nullable Tls settings) {
         if (settings == null) {

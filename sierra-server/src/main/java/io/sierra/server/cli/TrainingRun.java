@@ -12,11 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Starts a server, sends it a bit of everything, stops it, and starts it again with the stored
- * data. {@code bin/class-archive.sh} archives the classes that this loads, for faster starts.
+ * The training workload for the CDS archive: starts a server, sends a mix of commands, stops the
+ * server and repeats with the stored data. {@code bin/class-archive.sh} archives the loaded classes
+ * to speed up startup.
  */
 final class TrainingRun implements ServerLauncher {
-    /** Events of one stream, so of one bucket: more than a stop leaves in an open segment. */
+    /** Enough events in one bucket that shutdown seals the open segment. */
     private static final int EVENTS = 150;
 
     private static final int TIMEOUT_MILLIS = 10_000;
@@ -27,17 +28,17 @@ final class TrainingRun implements ServerLauncher {
 
     private TrainingRun() {}
 
-    /** Runs the training in a directory that does not exist yet. */
+    /** Runs the workload in the data directory {@code arguments[0]}, which must not exist yet. */
     public static void main(String[] arguments) {
         Path directory = Path.of(arguments[0]);
-        boolean succeeds = true;
+        boolean succeeded = true;
         for (int start = 0; start < 2; start++) {
-            succeeds &= new TrainingRun().runsIn(directory);
+            succeeded &= new TrainingRun().runOnce(directory);
         }
-        System.exit(succeeds ? 0 : 1);
+        System.exit(succeeded ? 0 : 1);
     }
 
-    private boolean runsIn(Path directory) {
+    private boolean runOnce(Path directory) {
         String[] arguments = {
             "--dir", directory.toString(),
             "--client-address", "127.0.0.1:0",
@@ -55,7 +56,7 @@ final class TrainingRun implements ServerLauncher {
     public RunningServer launch(ServerConfig config) {
         RunningServer running = server.launch(config);
         try {
-            talkTo(running.address());
+            sendCommands(running.address());
         } catch (IOException e) {
             System.out.println("the server does not respond: " + e);
         }
@@ -63,7 +64,7 @@ final class TrainingRun implements ServerLauncher {
         return running;
     }
 
-    private static void talkTo(InetSocketAddress address) throws IOException {
+    private static void sendCommands(InetSocketAddress address) throws IOException {
         List<String> commands = new ArrayList<>(List.of("PING", "HELLO 3"));
         for (int i = 0; i < EVENTS; i++) {
             commands.add("EAPPEND training Trained PAYLOAD " + PAYLOAD);

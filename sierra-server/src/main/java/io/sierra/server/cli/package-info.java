@@ -1,4 +1,8 @@
-/** The program: its command line, which starts the server or a subcommand. */
+/**
+ * The {@code sierradb} executable: parses the command line, then starts the server or runs a
+ * subcommand. Start with {@link io.sierra.server.cli.Main}; {@code NodeLauncher} turns the settings
+ * into a running server.
+ */
 @NullMarked
 package io.sierra.server.cli;
 

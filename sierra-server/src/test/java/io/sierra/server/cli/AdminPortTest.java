@@ -25,9 +25,9 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The admin port keeps no server from starting, unless somebody has asked for it. */
+/** An unavailable admin port prevents startup only if it was configured explicitly. */
 final class AdminPortTest {
-    private static final int TO_ADMIN_PORT = 10_000;
+    private static final int ADMIN_PORT_OFFSET = 10_000;
 
     @TempDir Path directory;
 
@@ -39,9 +39,9 @@ final class AdminPortTest {
         return SettingsLoader.load(host, null, flags).settings();
     }
 
-    /** Servers on one machine, started as in docs/operate/cluster.md. */
+    /** The nodes are configured as in docs/operate/cluster.md. */
     @Test
-    void serversOfOneMachine_getPortsThatNoneOfThemWants() throws Exception {
+    void nodesOnOneMachine_getDistinctDefaultPorts() throws Exception {
         Set<Integer> ports = new HashSet<>();
         for (int node = 0; node < 3; node++) {
             Settings settings =
@@ -60,24 +60,24 @@ final class AdminPortTest {
     }
 
     @Test
-    void defaultPort_servesBesideTheClients_orTheServerDoesWithout() throws Exception {
+    void defaultPort_isOpenedIfFree_andSkippedIfInUse() throws Exception {
         int port = portWithFreeAdminPort();
         Settings settings = settings(Map.of("network.client_address", "127.0.0.1:" + port));
 
-        try (RunningServer server = Launches.launch(settings)) {
+        try (RunningServer server = TestLauncher.launch(settings)) {
             assertAnswers(server);
-            assertThat(get(port + TO_ADMIN_PORT)).startsWith("HTTP/1.1 200 OK");
+            assertThat(get(port + ADMIN_PORT_OFFSET)).startsWith("HTTP/1.1 200 OK");
         }
         try (ServerSocket _ =
                         new ServerSocket(
-                                port + TO_ADMIN_PORT, 1, InetAddress.getLoopbackAddress());
-                RunningServer server = Launches.launch(settings)) {
+                                port + ADMIN_PORT_OFFSET, 1, InetAddress.getLoopbackAddress());
+                RunningServer server = TestLauncher.launch(settings)) {
             assertAnswers(server);
         }
     }
 
     @Test
-    void chosenPortThatIsTaken_isAnError_andMakesNoStore() throws Exception {
+    void configuredPortInUse_failsStartup_andCreatesNoStore() throws Exception {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + other.getLocalPort();
             Settings settings =
@@ -89,7 +89,7 @@ final class AdminPortTest {
                                     address));
 
             assertThatExceptionOfType(CommandFailedException.class)
-                    .isThrownBy(() -> Launches.launch(settings))
+                    .isThrownBy(() -> TestLauncher.launch(settings))
                     .withMessage(
                             "cannot listen on %s: the address is already in use"
                                     + " (network.admin_address)",
@@ -99,7 +99,7 @@ final class AdminPortTest {
     }
 
     @Test
-    void off_opensNothing() throws Exception {
+    void addressOff_opensNoAdminPort() throws Exception {
         int port = portWithFreeAdminPort();
         Settings settings =
                 settings(
@@ -109,10 +109,10 @@ final class AdminPortTest {
                                 "network.admin_address",
                                 "off"));
 
-        try (RunningServer server = Launches.launch(settings)) {
+        try (RunningServer server = TestLauncher.launch(settings)) {
             assertAnswers(server);
             assertThatExceptionOfType(IOException.class)
-                    .isThrownBy(() -> get(port + TO_ADMIN_PORT));
+                    .isThrownBy(() -> get(port + ADMIN_PORT_OFFSET));
         }
     }
 
@@ -134,10 +134,10 @@ final class AdminPortTest {
         }
     }
 
-    /** A port below those the system assigns. */
+    /** Finds a free client port below the ephemeral range whose default admin port is also free. */
     private static int portWithFreeAdminPort() throws IOException {
         for (int port = 11_000; port < 17_000; port++) {
-            if (isFree(port) && isFree(port + TO_ADMIN_PORT)) {
+            if (isFree(port) && isFree(port + ADMIN_PORT_OFFSET)) {
                 return port;
             }
         }

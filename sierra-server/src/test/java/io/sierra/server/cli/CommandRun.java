@@ -9,9 +9,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Output and exit code of a command.
- *
- * @param out standard output, logging aside
+ * Runs a command line in this process, and holds its exit code and output.
+ * @param out standard output, excluding the log
  * @param err standard error
  */
 public record CommandRun(int exitCode, String out, String err) {
@@ -30,7 +29,7 @@ public record CommandRun(int exitCode, String out, String err) {
                         .toArray(String[]::new));
     }
 
-    /** Runs a command that starts no server, in this environment. */
+    /** Runs a command that starts no server, with the given environment variables. */
     public static CommandRun of(Path home, Map<String, String> environment, String... arguments) {
         ServerLauncher none =
                 config -> {
@@ -48,8 +47,8 @@ public record CommandRun(int exitCode, String out, String err) {
             String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        Program program =
-                new Program(
+        CommandLineRunner program =
+                new CommandLineRunner(
                         new Host(environment, home, home, "Linux", 2),
                         launcher,
                         stopSignal,

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** The definition of the command line, for the generators of the reference manual. */
+/** Exposes the command-line definition to the generators of the reference manual. */
 public final class CommandSpecs {
     private CommandSpecs() {}
 
@@ -22,7 +22,7 @@ public final class CommandSpecs {
                 .getCommandSpec();
     }
 
-    /** The long name of the server flag that sets this setting. */
+    /** Returns the long name of the server flag that overrides a setting, if there is one. */
     public static Optional<String> flagOf(String key) {
         return Stream.of(ServerFlag.values())
                 .filter(flag -> key.equals(flag.setting()))

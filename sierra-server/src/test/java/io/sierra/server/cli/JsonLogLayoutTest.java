@@ -25,7 +25,7 @@ final class JsonLogLayoutTest {
     }
 
     @Test
-    void message_isAnObjectInOneLine() {
+    void message_isFormattedAsSingleLineJson() {
         assertThat(line("of {}", null))
                 .isEqualTo(
                         "{\"time\":\"2026-12-17T08:05:03.007Z\",\"level\":\"WARN\","
@@ -34,7 +34,7 @@ final class JsonLogLayoutTest {
     }
 
     @Test
-    void stackTrace_isInIt() throws Exception {
+    void stackTrace_isWrittenToExceptionField() throws Exception {
         String line = line("x", new IllegalStateException("b", new Exception("c")));
 
         assertThat(line.indexOf('\n')).isEqualTo(line.length() - 1);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code bin/sierradb} in a copy of the project with a Java and a Maven that only report. */
+/** Tests {@code bin/sierradb} in a copy of the project, with stubs for Java and Maven. */
 @IntegrationTest
 final class LauncherScriptTest {
     private static final Path BIN = Path.of("../bin").toAbsolutePath().normalize();
@@ -69,7 +69,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void jarIsThere_startsItWithFlagsAndArguments() throws Exception {
+    void jarExists_startsJavaWithFlagsAndArguments() throws Exception {
         build();
 
         Run run = run(project.resolve("bin/sierradb"), "--dir", "a b");
@@ -86,7 +86,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void heapAndArchiveOfClasses_areGivenBeforeOtherFlags() throws Exception {
+    void heapAndCdsFlags_precedeUserFlags() throws Exception {
         build();
         Files.writeString(archive(), "classes");
         ProcessBuilder builder = launcher();
@@ -101,7 +101,7 @@ final class LauncherScriptTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"Serial", "Parallel", "G1", "Shenandoah", "Epsilon"})
-    void otherCollector_takesThePlaceOfTheUsualOne(String collector) throws Exception {
+    void userSelectsOtherCollector_disablesZgc(String collector) throws Exception {
         build();
         for (String variable : List.of("SIERRA_JAVA_OPTS", "JAVA_TOOL_OPTIONS")) {
             ProcessBuilder builder = launcher();
@@ -112,7 +112,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void usualCollector_staysWhenItIsNamed() throws Exception {
+    void userSelectsZgc_keepsZgcEnabled() throws Exception {
         build();
         ProcessBuilder builder = launcher();
         builder.environment().put("SIERRA_JAVA_OPTS", "-XX:+UseZGC -XX:+UseGCOverheadLimit");
@@ -120,9 +120,9 @@ final class LauncherScriptTest {
         assertThat(start(builder).out).doesNotContain("-XX:-Use");
     }
 
-    /** Locales under cron and systemd, and under ssh with one that is not installed. */
+    /** Covers the locales of cron and systemd, and an uninstalled locale forwarded by ssh. */
     @Test
-    void localeIsNotUtf8_javaGetsOneThatIs() throws Exception {
+    void nonUtf8Locale_isReplacedByUtf8Locale() throws Exception {
         assumeInstalled("locale", "that names are UTF-8 in any locale");
         build();
         executable(java.resolve("bin/java"), "#!/bin/sh\nlocale charmap\n");
@@ -136,7 +136,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void systemHasNoLocaleC_javaGetsAnotherWithUtf8() throws Exception {
+    void cUtf8LocaleMissing_usesAnotherUtf8Locale() throws Exception {
         build();
         executable(java.resolve("bin/java"), "#!/bin/sh\necho \"$LC_ALL\"\n");
         executable(
@@ -164,7 +164,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void archiveOfClassesIsMissing_isMadeOnce() throws Exception {
+    void missingCdsArchive_isCreatedAndThenUsed() throws Exception {
         build();
         Files.delete(archive());
         executable(
@@ -187,7 +187,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void archiveOfClassesCannotBeMade_isTriedOnce() throws Exception {
+    void failedCdsArchiveCreation_isNotRetried() throws Exception {
         build();
         Files.delete(archive());
 
@@ -199,7 +199,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void version_returnsWhenTheArchiveOfClassesIsThere() throws Exception {
+    void versionFlag_waitsForCdsArchive() throws Exception {
         build();
         Files.delete(archive());
         executable(
@@ -217,7 +217,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void ownJavaOfAnotherSystem_isRefusedInOneLine() throws Exception {
+    void bundledJavaForOtherPlatform_failsWithOneLineError() throws Exception {
         build();
         Files.writeString(jdk("my project/java", "25").resolve("release"), "OS_ARCH=\"vax\"\n");
 
@@ -230,7 +230,7 @@ final class LauncherScriptTest {
                                         + " this system, use the archive without Java\n"));
     }
 
-    /** The first start makes the archive in the background. */
+    /** Waits for the CDS archive, which the first launch creates in the background. */
     private void awaitArchive() throws InterruptedException {
         for (int i = 0; i < 1_000 && !Files.exists(archive()); i++) {
             Thread.sleep(10);
@@ -264,7 +264,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void installation_startsItsOwnProgram() throws Exception {
+    void installedJar_isPreferredOverBuildOutput() throws Exception {
         build();
         Path installed = project.resolve("sierra-server.jar");
         Files.writeString(installed, "");
@@ -290,7 +290,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void severalStartAtOnce_buildOnce() throws Exception {
+    void concurrentLaunches_buildOnlyOnce() throws Exception {
         assumeInstalled("flock", "starts that wait for each other");
         Callable<Run> start = () -> run(project.resolve("bin/sierradb"));
         List<Run> runs = new ArrayList<>();
@@ -305,7 +305,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void killedBuild_isDoneAgain() throws Exception {
+    void interruptedBuild_isRepeated() throws Exception {
         Path target = Files.createDirectories(project.resolve("sierra-server/target/unchecked"));
         Files.createFile(target.resolve(".building"));
 
@@ -324,7 +324,7 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void javaIsTooOld_isPassedOver() throws Exception {
+    void outdatedJava_isSkipped() throws Exception {
         build();
         Path old = jdk("old", "17.0.15");
         ProcessBuilder builder = new ProcessBuilder(project.resolve("bin/sierradb").toString());
@@ -332,7 +332,7 @@ final class LauncherScriptTest {
         builder.environment().put("SDKMAN_DIR", sdkman(java).toString());
         builder.environment().put("PATH", "/bin:/usr/bin");
 
-        // Another Java on this machine may come first; the old one never does.
+        // Another installed JDK may be chosen, but never the old one, which exits with 9.
         assertThat(start(builder).exitCode).isNotEqualTo(9);
     }
 
@@ -359,7 +359,7 @@ final class LauncherScriptTest {
         return file;
     }
 
-    /** Leaves an empty class archive, the sign that there can be none. */
+    /** Fakes a build. The empty CDS archive tells the script not to try creating one. */
     private void build() throws IOException {
         Files.createDirectories(jar.getParent());
         Files.writeString(jar, "");

@@ -25,7 +25,7 @@ final class LogLayoutTest {
     }
 
     @Test
-    void message_isALine() {
+    void message_isFormattedAsOneLine() {
         assertThat(line("sierradb", Level.INFO, null))
                 .isEqualTo("2026-12-17T08:05:03.007Z INFO  sierradb: 1 of two\n");
         assertThat(line("io.sierra.storage.index.TableRecovery", Level.ERROR, null))
@@ -33,7 +33,7 @@ final class LogLayoutTest {
     }
 
     @Test
-    void stackTraceFollows_withItsCause() {
+    void exception_appendsStackTraceWithCause() {
         assertThat(line("a", Level.WARN, new IllegalStateException("b", new Exception("c"))))
                 .startsWith("2026-12-17T08:05:03.007Z WARN  a: 1 of two\n")
                 .contains("\njava.lang.IllegalStateException: b\n\tat ")

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The program as a process in other locales, started without the script. */
+/** Runs {@link Main} in a subprocess with unusual locales, without the launcher script. */
 @EnabledOnOs(OS.LINUX)
 @IntegrationTest
 final class MainTest {
     @TempDir Path store;
 
     @Test
-    void localeOfAnotherLanguage_numbersAreTheSame() throws Exception {
+    void arabicLocale_stillPrintsAsciiDigits() throws Exception {
         EventStore.open(store, StoreOptions.defaults().withPartitioning(12, 1)).close();
 
         String arabic = "-Duser.language=ar -Duser.country=EG";
@@ -30,8 +30,8 @@ final class MainTest {
     }
 
     @Test
-    void localeWithoutUtf8_nameThatCannotBeRead_isRefused() throws Exception {
-        String umlaut = "$(printf '\\303\\274')"; // ü, whatever the locale of this process is
+    void nonUtf8Locale_undecodableArgument_isRejected() throws Exception {
+        String umlaut = "$(printf '\\303\\274')"; // ü in UTF-8, independent of this JVM's locale
         assertThat(run("", "export --stream " + umlaut))
                 .startsWith(
                         "sierradb: cannot decode argument 3, because this locale uses the encoding"
@@ -39,7 +39,7 @@ final class MainTest {
                 .endsWith("set LC_ALL=C.UTF-8\n");
     }
 
-    /** Output in the locale C. A shell reads the arguments. */
+    /** Runs the program through a shell in the C locale and returns its output. */
     private static String run(String flags, String arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("/bin/sh", "-c"));
         command.add("exec \"$0\" @../bin/jvm.options " + flags + " -cp \"$1\" \"$2\" " + arguments);

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code bin/memory.sh} on systems that are a few files. */
+/** Tests {@code bin/memory.sh} against fake {@code /proc} and cgroup directories. */
 @IntegrationTest
 final class MemoryScriptTest {
-    private static final String NO_LIMIT_OF_VERSION_1 = "9223372036854771712";
+    private static final String CGROUP_V1_UNLIMITED = "9223372036854771712";
 
     @TempDir Path system;
 
@@ -33,14 +33,14 @@ final class MemoryScriptTest {
         "200, cluster, -Xms32m -Xmx48m",
         "200, --version, -Xms32m -Xmx48m"
     })
-    void heap_followsTheMachine(long mebibytes, String argument, String flags) throws Exception {
+    void heapSize_dependsOnMachineMemoryAndCommand(long mebibytes, String argument, String flags) throws Exception {
         machineWith(mebibytes);
 
         assertThat(heapFor(argument, Map.of())).isEqualTo(flags);
     }
 
     @Test
-    void serviceOfSystemd_getsTheLeastLimitOfItsGroups() throws Exception {
+    void systemdService_usesLowestLimitInCgroupHierarchy() throws Exception {
         machineWith(16_000);
         write("proc/self/cgroup", "0::/data.slice/event stores/sierradb.service");
         write("sys/fs/cgroup/data.slice/memory.max", "" + (600 << 20));
@@ -51,10 +51,10 @@ final class MemoryScriptTest {
     }
 
     @Test
-    void containerWithGroupsOfVersion1_findsItsOwnAtTheTop() throws Exception {
+    void cgroupV1Container_readsLimitFromCgroupRoot() throws Exception {
         machineWith(16_000);
         write("proc/self/cgroup", "5:cpu,cpuacct:/docker/1\n4:memory:/docker/1\n0::/");
-        write("sys/fs/cgroup/memory/memory.limit_in_bytes", NO_LIMIT_OF_VERSION_1);
+        write("sys/fs/cgroup/memory/memory.limit_in_bytes", CGROUP_V1_UNLIMITED);
         assertThat(heapFor("", Map.of())).isEmpty();
 
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", "" + (512 << 20));
@@ -62,7 +62,7 @@ final class MemoryScriptTest {
     }
 
     @Test
-    void tooLittleMemory_isRefusedUnlessTheUserHasChosenAHeap() throws Exception {
+    void tooLittleMemory_failsUnlessHeapIsConfigured() throws Exception {
         machineWith(447);
 
         assertThat(heapFor("", Map.of()))
@@ -75,7 +75,7 @@ final class MemoryScriptTest {
     }
 
     @Test
-    void systemWithoutProc_keepsTheUsualHeap() throws Exception {
+    void systemWithoutProc_keepsDefaultHeap() throws Exception {
         assertThat(heapFor("", Map.of())).isEmpty();
     }
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Settings reach the node and its front end, and both start. */
+/** Tests that the launcher passes the settings to the node and front end, and starts both. */
 final class NodeLauncherTest {
     @TempDir Path directory;
 
@@ -49,10 +49,10 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void launch_freePort_answersClientsAndKeepsTheirEvents() throws Exception {
+    void launch_servesClients_andKeepsEventsAcrossRestart() throws Exception {
         Settings settings = settings(Map.of());
 
-        try (var server = Launches.launch(settings)) {
+        try (var server = TestLauncher.launch(settings)) {
             try (RespClient client = clientOf(server)) {
                 Reply hello = Reply.parse(client.call("HELLO", "3"));
                 assertThat(hello.get("num_partitions").number()).isEqualTo(6);
@@ -60,7 +60,7 @@ final class NodeLauncherTest {
                 assertThat(appended.map()).isNotEmpty();
             }
         }
-        try (var server = Launches.launch(settings)) {
+        try (var server = TestLauncher.launch(settings)) {
             try (RespClient client = clientOf(server)) {
                 assertThat(client.call("ESVER", "s")).isEqualTo(":0\r\n");
             }
@@ -114,7 +114,7 @@ final class NodeLauncherTest {
                                 "SIERRA_DIR",
                                 store.toString()));
         assertThatExceptionOfType(CommandFailedException.class)
-                .isThrownBy(() -> Launches.launch(settings))
+                .isThrownBy(() -> TestLauncher.launch(settings))
                 .withMessage(
                         "cannot listen on %s: the address is already in use"
                                 + " (network.client_address)",
@@ -122,8 +122,8 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void launch_portInUse_saysSoAndMakesNoStore() throws Exception {
-        try (var server = Launches.launch(settings(Map.of()))) {
+    void launch_portInUse_failsWithoutCreatingStore() throws Exception {
+        try (var server = TestLauncher.launch(settings(Map.of()))) {
             String address = "127.0.0.1:" + server.address().getPort();
             Path other = directory.resolve("other");
             for (int attempt = 0; attempt < 2; attempt++) {
@@ -134,11 +134,11 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void launch_portInUse_letsGoOfAnExistingStore() throws Exception {
+    void launch_portInUse_unlocksExistingStore() throws Exception {
         Path other = directory.resolve("other");
         Map<String, String> existing = Map.of("SIERRA_DIR", other.toString());
-        Launches.launch(settings(existing)).close();
-        try (var server = Launches.launch(settings(Map.of()))) {
+        TestLauncher.launch(settings(existing)).close();
+        try (var server = TestLauncher.launch(settings(Map.of()))) {
             String address = "127.0.0.1:" + server.address().getPort();
             for (int attempt = 0; attempt < 2; attempt++) {
                 assertAddressInUse(address, other);
@@ -147,33 +147,33 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void launch_addressOfAnotherMachine_makesNoStore() throws Exception {
+    void launch_nonLocalAddress_failsWithoutCreatingStore() throws Exception {
         Path other = directory.resolve("other");
         Settings elsewhere =
                 settings(
                         Map.of(
                                 "SIERRA_NETWORK_CLIENT_ADDRESS",
-                                "192.0.2.1:9090", // RFC 5737: nobody's
+                                "192.0.2.1:9090", // RFC 5737: never assigned to a host
                                 "SIERRA_DIR",
                                 other.toString()));
 
         assertThatExceptionOfType(CommandFailedException.class)
-                .isThrownBy(() -> Launches.launch(elsewhere))
+                .isThrownBy(() -> TestLauncher.launch(elsewhere))
                 .withMessageStartingWith("cannot listen on 192.0.2.1:9090: ");
         assertThat(other).doesNotExist();
     }
 
     @Test
-    void launch_directoryInUse_saysSo() throws Exception {
-        try (var _ = Launches.launch(settings(Map.of()))) {
+    void launch_directoryInUse_fails() throws Exception {
+        try (var _ = TestLauncher.launch(settings(Map.of()))) {
             assertThatExceptionOfType(CommandFailedException.class)
-                    .isThrownBy(() -> Launches.launch(settings(Map.of())))
+                    .isThrownBy(() -> TestLauncher.launch(settings(Map.of())))
                     .withMessageStartingWith("cannot open the data directory " + directory);
         }
     }
 
     @Test
-    void launch_directoryThatCannotBe_saysWhy() throws Exception {
+    void launch_directoryPathIsAFile_failsWithReason() throws Exception {
         Path file = Files.writeString(directory.resolve("file"), "x");
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> launchIn(file))
@@ -187,7 +187,7 @@ final class NodeLauncherTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void launch_directoryInASystemOfOtherFiles_saysWhy() {
+    void launch_directoryUnderProc_failsWithReason() {
         assertThatExceptionOfType(CommandFailedException.class)
                 .isThrownBy(() -> launchIn(Path.of("/proc/x")))
                 .withMessage(
@@ -196,17 +196,17 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void reasonOf_noPermission_saysSo() {
-        assertThat(Failures.reasonOf(new AccessDeniedException("/srv/data")))
+    void reasonOf_accessDenied_reportsPermissionDenied() {
+        assertThat(FailurePrinter.reasonOf(new AccessDeniedException("/srv/data")))
                 .isEqualTo("permission denied: /srv/data");
     }
 
     private void launchIn(Path path) throws Exception {
-        Launches.launch(settings(Map.of("SIERRA_DIR", path.toString())));
+        TestLauncher.launch(settings(Map.of("SIERRA_DIR", path.toString())));
     }
 
     @Test
-    void settings_reachTheNodeAndTheFrontEnd() throws Exception {
+    void settings_mapToNodeAndFrontEndOptions() throws Exception {
         Map<String, String> environment = new HashMap<>();
         environment.put("SIERRA_SEGMENT_SIZE_BYTES", "1MB");
         environment.put("SIERRA_CACHE_CAPACITY_BYTES", "2MB");
@@ -273,7 +273,7 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void settingsOfACluster_reachTheNode() throws Exception {
+    void clusterSettings_mapToClusterOptions() throws Exception {
         Path keys = Files.writeString(directory.resolve("keys"), "x");
         Settings settings =
                 settings(
@@ -312,7 +312,7 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void tlsAddressOfAllInterfaces_isToldWithTheHostOfTheCluster() throws Exception {
+    void wildcardAddresses_areAdvertisedWithClusterHost() throws Exception {
         Settings settings =
                 settings(
                         Map.of(
@@ -333,10 +333,10 @@ final class NodeLauncherTest {
         return NodeLauncher.clusterOptions(settings, Objects.requireNonNull(settings.cluster()));
     }
 
-    /** The second port is above that of the setting. */
+    /** A node listens on the configured cluster port and on that port plus 97. */
     @ParameterizedTest
     @CsvSource({"0, network.cluster_address", "97, the port of network.cluster_address plus 97"})
-    void launch_clusterPortInUse_saysSoAndMakesNoStore(int above, String setting) throws Exception {
+    void launch_clusterPortInUse_failsWithoutCreatingStore(int above, String setting) throws Exception {
         try (ServerSocket other = listenAbove(above)) {
             int port = other.getLocalPort();
             Path store = directory.resolve("store");
@@ -356,7 +356,7 @@ final class NodeLauncherTest {
                                     address));
 
             assertThatExceptionOfType(CommandFailedException.class)
-                    .isThrownBy(() -> Launches.launch(settings))
+                    .isThrownBy(() -> TestLauncher.launch(settings))
                     .withMessage(
                             "cannot listen on 127.0.0.1:%d: the address is already in use (%s)",
                             port, setting);
@@ -364,7 +364,7 @@ final class NodeLauncherTest {
         }
     }
 
-    /** Takes a port so that the one which is {@code above} lower is free. */
+    /** Binds a port {@code p} such that the port {@code p - above} is free. */
     private static ServerSocket listenAbove(int above) throws IOException {
         InetAddress here = InetAddress.getLoopbackAddress();
         while (true) {
@@ -375,24 +375,24 @@ final class NodeLauncherTest {
             try (ServerSocket _ = new ServerSocket(taken.getLocalPort() - above, 1, here)) {
                 return taken;
             } catch (IOException _) {
-                taken.close(); // another program has it
+                taken.close(); // the lower port is in use
             }
         }
     }
 
     @Test
-    void automaticBuckets_areOneForEachWriterOfANewStoreAndThoseOfAnExistingOne() throws Exception {
+    void autoBucketCount_followsWriterThreads_unlessStoreExists() throws Exception {
         Map<String, String> automatic = Map.of("SIERRA_BUCKET_COUNT", "auto");
         for (Map<String, String> created : List.of(automatic, Map.of("SIERRA_BUCKET_COUNT", "3"))) {
             int buckets = created.equals(automatic) ? 1 : 3;
             Settings first = settings(created);
-            try (ServerLauncher.RunningServer _ = Launches.launch(first)) {
+            try (ServerLauncher.RunningServer _ = TestLauncher.launch(first)) {
                 assertThat(EventStore.bucketCount(directory)).hasValue(buckets);
             }
             Settings later =
                     settings(Map.of("SIERRA_BUCKET_COUNT", "auto", "SIERRA_THREADS_WRITE", "2"));
             assertThat(later.bucket().count()).isEqualTo(buckets);
-            try (ServerLauncher.RunningServer _ = Launches.launch(later)) {
+            try (ServerLauncher.RunningServer _ = TestLauncher.launch(later)) {
                 assertThat(EventStore.bucketCount(directory)).hasValue(buckets);
             }
             deleteDirectory();
@@ -400,19 +400,19 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void automaticBuckets_ofAStoreWithOtherPartitions_areRefusedForThePartitions()
+    void autoBucketCount_partitionCountMismatch_reportsPartitionCount()
             throws Exception {
-        Launches.launch(settings(Map.of("SIERRA_BUCKET_COUNT", "4"))).close();
+        TestLauncher.launch(settings(Map.of("SIERRA_BUCKET_COUNT", "4"))).close();
         Settings fewer =
                 settings(Map.of("SIERRA_BUCKET_COUNT", "auto", "SIERRA_PARTITION_COUNT", "2"));
         assertThatExceptionOfType(CommandFailedException.class)
-                .isThrownBy(() -> Launches.launch(fewer))
+                .isThrownBy(() -> TestLauncher.launch(fewer))
                 .withMessageContaining("partition.count = 6");
     }
 
     @Test
-    void fixedSettingsThatNobodyHasChosen_areThoseOfTheStore() throws Exception {
-        Launches.launch(settings(Map.of())).close();
+    void unsetImmutableSettings_defaultToExistingStoreValues() throws Exception {
+        TestLauncher.launch(settings(Map.of())).close();
         Map<String, String> nothing = new HashMap<>();
         nothing.put("SIERRA_DIR", directory.toString());
         nothing.put("SIERRA_NETWORK_CLIENT_ADDRESS", "127.0.0.1:0");
@@ -421,7 +421,7 @@ final class NodeLauncherTest {
         assertThat(settings.partition().count()).isEqualTo(6);
         assertThat(settings.bucket().count()).isEqualTo(2);
         assertThat(settings.segment().sizeBytes()).isEqualTo(128 << 10);
-        Launches.launch(settings).close();
+        TestLauncher.launch(settings).close();
 
         Map<String, String> others =
                 Map.of(
@@ -432,7 +432,7 @@ final class NodeLauncherTest {
             Map<String, String> chosen = new HashMap<>(nothing);
             chosen.put(other.getKey(), other.getKey().endsWith("BYTES") ? "1MB" : "3");
             assertThatExceptionOfType(CommandFailedException.class)
-                    .isThrownBy(() -> Launches.launch(load(chosen)))
+                    .isThrownBy(() -> TestLauncher.launch(load(chosen)))
                     .withMessageContaining("was created with " + other.getValue());
         }
     }

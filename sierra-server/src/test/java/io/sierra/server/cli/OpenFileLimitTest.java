@@ -12,14 +12,14 @@ final class OpenFileLimitTest {
             "Limit                     Soft Limit           Hard Limit           Units";
 
     @Test
-    void of_linesOfLinux_isTheSoftLimit() {
+    void of_procLimits_returnsSoftLimit() {
         String line = "Max open files            1024                 524288               files";
 
         assertThat(OpenFileLimit.of(List.of(HEADER, line)).files()).isEqualTo(1_024);
     }
 
     @Test
-    void of_unlimitedOrUnknown_isAsManyAsOneLikes() {
+    void of_unlimitedOrUnknown_returnsMaxValue() {
         String line = "Max open files            unlimited            unlimited            files";
 
         assertThat(OpenFileLimit.of(List.of(line)).files()).isEqualTo(Long.MAX_VALUE);
@@ -27,13 +27,13 @@ final class OpenFileLimitTest {
     }
 
     @Test
-    void problem_tooFewForTheProgram_namesBothNumbers() {
+    void problem_limitTooLow_reportsActualAndRequiredLimit() {
         assertThat(new OpenFileLimit(40).problem()).contains("40", "112", "ulimit -n");
         assertThat(new OpenFileLimit(112).problem()).isNull();
     }
 
     @Test
-    void connections_leaveEnoughForBucketsAndEventLoops() {
+    void connections_reservesFilesForBucketsAndEventLoops() {
         int needed = 112 + 4 * 4 + 3 * 2;
 
         assertThat(new OpenFileLimit(1_024).connections(10_000, 4, 2)).isEqualTo(1_024 - needed);
@@ -42,7 +42,7 @@ final class OpenFileLimitTest {
     }
 
     @Test
-    void connections_tooFewFilesToServe_isRefused() {
+    void connections_limitTooLow_throws() {
         assertThatThrownBy(() -> new OpenFileLimit(149).connections(10_000, 4, 2))
                 .isInstanceOf(CommandFailedException.class)
                 .hasMessageContainingAll("149", "150", "ulimit -n");

@@ -26,7 +26,7 @@ final class ServerArgumentsTest {
                 throw new AssertionError("started with " + settings);
             };
 
-    /** Words of a command line, also some that one may take for something else. */
+    /** Tokens for random command lines, including ambiguous and invalid ones. */
     private static final List<String> WORDS =
             List.of(
                     "-d",
@@ -78,26 +78,27 @@ final class ServerArgumentsTest {
                         Map.entry("dir", "/data"),
                         Map.entry("network.client_address", "0.0.0.0:1"));
         assertThat(arguments.configFile()).isEqualTo(Path.of("my.toml"));
-        assertThat(arguments.log()).containsExactly(new Logging.Directive("sierradb", "warn"));
+        assertThat(arguments.log())
+                .containsExactly(new LogControl.LevelDirective("sierradb", "warn"));
     }
 
     @Test
-    void configFile_thatIsNoPath_isAClearError() {
+    void configFile_invalidPath_throwsWithClearMessage() {
         assertThatThrownBy(() -> parsed("--config", "a\0b").configFile())
                 .isInstanceOf(CommandFailedException.class)
                 .hasMessageStartingWith("--config must be a path, not 'a");
     }
 
-    /** A file of that name exists, which could hold arguments. */
+    /** The file pom.xml exists, so picocli could expand it as an argument file. */
     @Test
-    void parse_valueThatBeginsWithAt_isTakenAsItIs() {
+    void parse_valueStartingWithAtSign_isTakenLiterally() {
         assertThat(parsed("--dir", "@pom.xml").settings())
                 .containsOnly(Map.entry("dir", "@pom.xml"));
         assertThat(readByPicocli("--dir", "@pom.xml")).isEqualTo(parsed("--dir", "@pom.xml"));
     }
 
     @Test
-    void parse_noArguments_isAStart() {
+    void parse_noArguments_overridesNoSettings() {
         assertThat(parsed().settings()).isEmpty();
     }
 
@@ -113,11 +114,11 @@ final class ServerArgumentsTest {
                 "-dx",
                 "--log loud"
             })
-    void parse_anythingElse_isLeftToPicocli(String line) {
+    void parse_unusualSyntax_defersToPicocli(String line) {
         assertThat(ServerArguments.parse(line.split(" "))).isNull();
     }
 
-    /** Arguments read without picocli must be those that picocli would read. */
+    /** The fast parser must give the same result as picocli whenever it accepts a command line. */
     @Test
     void parse_agreesWithPicocli() {
         long seed = Long.getLong("sierra.seed", System.nanoTime());
@@ -147,7 +148,7 @@ final class ServerArgumentsTest {
         return parsed;
     }
 
-    /** Returns null if picocli finds no server to start. */
+    /** Parses with picocli; returns null if the arguments would not start a server. */
     private static @Nullable ServerArguments readByPicocli(String... words) {
         Path home = Path.of("/nowhere");
         Host host = new Host(Map.of(), home, home, "Linux", 2);

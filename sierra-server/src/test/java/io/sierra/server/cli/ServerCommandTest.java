@@ -25,18 +25,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** Starting and stopping from the command line, with a server that does nothing. */
+/** Tests startup and shutdown from the command line, with a stub server. */
 @IntegrationTest
 final class ServerCommandTest {
     @TempDir Path home;
     private final List<String> calls = new ArrayList<>();
     private final List<Settings> launched = new ArrayList<>();
-    private final StopSignal stopSignal = new SilentStopSignal();
+    private final StopSignal stopSignal = new StubStopSignal();
     private int restarts;
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
-    /** Stop signal that leaves those of the test process alone. */
-    private static final class SilentStopSignal extends StopSignal {
+    /** A stop signal that installs no signal handlers in the test JVM. */
+    private static final class StubStopSignal extends StopSignal {
         @Override
         void install() {}
     }
@@ -53,7 +53,7 @@ final class ServerCommandTest {
     void stopListening() {
         logger().detachAppender(log);
         logger().setAdditive(true);
-        Logging.apply(Logging.Directive.parse("info"));
+        LogControl.apply(LogControl.LevelDirective.parse("info"));
     }
 
     @Test
@@ -72,9 +72,9 @@ final class ServerCommandTest {
         assertThat(lines().getLast()).isEqualTo("INFO stopped");
     }
 
-    /** A restart gives an empty node its cluster's layout. */
+    /** An empty node restarts to adopt its cluster's layout. */
     @Test
-    void start_serverThatHasToBeRestarted_isLaunchedAgain() throws Exception {
+    void start_restartRequested_relaunchesServer() throws Exception {
         assertThat(stopSignal.await()).isEqualTo("SIGTERM");
         restarts = 1;
 
@@ -85,7 +85,7 @@ final class ServerCommandTest {
     }
 
     @Test
-    void start_oneOfThree_saysWhichAndWhereTheOthersReachIt() {
+    void start_clusterNode_logsNodeIndexAndClusterAddress() {
         run("--dir", "d", "--node-index", "1", "--node-count", "3", "--client-address", "a:1");
 
         assertThat(lines().getFirst())
@@ -93,7 +93,7 @@ final class ServerCommandTest {
     }
 
     @Test
-    void start_flags_areStrongerThanFileAndEnvironment() throws Exception {
+    void start_flags_overrideFileAndEnvironment() throws Exception {
         Files.writeString(home.resolve("my.toml"), "sync.policy = \"os\"\ndir = \"f\"");
 
         CommandRun run =
@@ -123,7 +123,7 @@ final class ServerCommandTest {
     }
 
     @Test
-    void start_lazySync_isShouted() throws Exception {
+    void start_intervalSyncPolicy_logsWarning() throws Exception {
         Files.writeString(home.resolve("sierra.toml"), "[sync]\npolicy = \"interval\"");
 
         run();
@@ -134,7 +134,7 @@ final class ServerCommandTest {
     }
 
     @Test
-    void start_wrongSettings_exitsWith1AndNamesThemAll() {
+    void start_invalidSettings_exitsWith1AndListsThemAll() {
         CommandRun run = run("--client-address", "x", "--node-count", "3");
 
         assertThat(run.exitCode()).isEqualTo(1);
@@ -146,7 +146,7 @@ final class ServerCommandTest {
     }
 
     @Test
-    void start_cannotListen_exitsWith1AndOneLine() {
+    void start_cannotListen_exitsWith1AndOneLineError() {
         ServerLauncher busy =
                 _ -> {
                     throw new CommandFailedException("cannot listen on 0.0.0.0:9090: in use");
@@ -160,7 +160,7 @@ final class ServerCommandTest {
     }
 
     @Test
-    void wrongUsage_exitsWith2() {
+    void invalidUsage_exitsWith2() {
         assertThat(run("--no-such-flag").exitCode()).isEqualTo(2);
         assertThat(run("extra").exitCode()).isEqualTo(2);
         assertThat(run("--mdns").exitCode()).isEqualTo(2);
@@ -172,7 +172,7 @@ final class ServerCommandTest {
     }
 
     @Test
-    void wrongUsage_isToldInFewLines() {
+    void invalidUsage_printsShortError() {
         assertThat(run("fooo").err())
                 .isEqualTo("sierradb: unknown command or flag 'fooo'\nsee sierradb --help\n");
         assertThat(run("verfy").err())
@@ -221,13 +221,13 @@ final class ServerCommandTest {
                 "cluster",
                 "cluster keys"
             })
-    void helpOfACommand_hasExamplesAndExitCodes(String command) {
+    void subcommandHelp_hasExamplesAndExitCodes(String command) {
         assertThat(run((command + " --help").split(" ")).out())
                 .contains("Examples:\n  sierradb " + command, "Exit codes:\n  0 ");
     }
 
     @Test
-    void log_levels_areSet() {
+    void logFlag_setsLoggerLevels() {
         run("--log", "warn,io.example=debug");
 
         assertThat(logger().getLevel()).hasToString("WARN");

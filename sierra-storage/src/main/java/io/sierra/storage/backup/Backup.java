@@ -27,28 +27,27 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Makes one backup of a store, whether a server has it open or not: a {@link BackupCut} of it.
+ * Backs up the files of a store up to a {@link BackupCut}, even while a server has the store open.
  *
  * <pre>
- * the target has of a segment                 decision
- * a file that a manifest notes as undamaged   used, if its length is as noted; nothing is read
- * a file that no manifest notes               left by a backup that was interrupted: read, and used
- *                                             if all verifies
- * none, or one that is not as noted           copied, verified, synced, given its name
+ * the target's copy of a segment      action
+ * listed in a manifest as intact      reuse without reading, if the length matches
+ * in no manifest (interrupted backup) verify, and reuse if intact
+ * absent, or of the wrong length      copy, sync, verify, rename
  * </pre>
  *
- * <p>A copy that does not verify gets another name than a good one would have, so it never takes
- * the place of a good one and is never used again. The manifest comes last: until it is there, the
- * backup does not exist, and earlier ones are unchanged.
+ * <p>A corrupt copy gets a different file name, so it never replaces an intact copy and is never
+ * reused. The manifest is written last: until then the backup does not exist, and earlier backups
+ * are unchanged.
  *
- * <p>Compaction replaces a sealed segment with a new <i>generation</i>. A copy is valid with every
- * cut that was taken after its generation was written, because that cut has the tombstones for all
- * that the copy lacks. So sealed segments are copied first, in whichever generation they have. If
- * one is newer than the cut, the backup takes a second cut, with the segments that it still has to
- * copy {@linkplain PinnedSegments pinned}. No copy is made twice, and no third cut is needed.
+ * <p>Compaction replaces a sealed segment with a new <i>generation</i>. A copy is valid for every
+ * cut taken after its generation was written, because such a cut has the tombstones for everything
+ * the copy lacks. So sealed segments are copied first, in whichever generation they have. If one is
+ * newer than the cut, the backup takes a second cut, with the segments that it still has to copy
+ * {@linkplain PinnedSegmentDevice pinned}. No copy is made twice, and no third cut is needed.
  */
 public final class Backup {
-    /** Room left for manifests, and for the target's file system. */
+    /** Disk space reserved for manifests and file system overhead. */
     private static final long RESERVED_BYTES = 1 << 20;
 
     private final StoreFiles store;
@@ -56,7 +55,7 @@ public final class Backup {
     private final BackupListener listener;
     private final InstantSource clock;
     private final SegmentCopier copier;
-    private final Map<String, SegmentCopy> undamaged = new HashMap<>();
+    private final Map<String, SegmentCopy> intactCopies = new HashMap<>();
 
     /** Copies of segments that are not the last of their bucket, by path in the store. */
     private final Map<String, SegmentCopy> sealed = new HashMap<>();
@@ -64,7 +63,7 @@ public final class Backup {
     /** Time of each segment's last compaction before the first cut. */
     private final Map<SegmentId, Long> generations = new HashMap<>();
 
-    /** Whether a segment was compacted after the first cut. */
+    /** True if a segment was compacted after the first cut. */
     private boolean isCutOutdated;
 
     private long copiedBytes;
@@ -80,19 +79,19 @@ public final class Backup {
     }
 
     /**
-     * Result of a backup.
+     * The result of a backup.
      *
-     * @param copiedFiles segments that were not in the target yet
-     * @param copiedBytes length of these
+     * @param copiedFiles the number of segments that were not in the target yet
+     * @param copiedBytes the total length of those segments
      */
     public record Result(BackupManifest manifest, int copiedFiles, long copiedBytes) {}
 
     /**
-     * Makes a backup.
+     * Creates a backup.
      *
-     * @param target of this store, with its lock
-     * @throws IOException if the target has not enough room, or cannot be written; nothing that was
-     *     there before is changed
+     * @param target a locked target for this store
+     * @throws IOException if the target is too small or cannot be written; existing backups are
+     *     unchanged
      */
     public static Result make(
             StoreFiles store, BackupTarget target, BackupListener listener, InstantSource clock)
@@ -105,18 +104,18 @@ public final class Backup {
         for (BackupManifest manifest : target.contents().readable()) {
             manifest.segments().stream()
                     .filter(copy -> copy.damages().isEmpty())
-                    .forEach(copy -> undamaged.put(copy.file(), copy));
+                    .forEach(copy -> intactCopies.put(copy.file(), copy));
         }
-        noteGenerations();
+        recordGenerations();
         BackupCut cut = BackupCut.of(store);
-        requireRoom(store, cut);
-        reportPartitionsOutOfService();
+        requireDiskSpace(store, cut);
+        reportOfflinePartitions();
         for (CutSegment segment : cut.segments()) {
             if (!segment.isLast()) {
                 sealed.put(segment.id().dataFile(), copyOf(store, segment));
             }
         }
-        try (StoreFiles pinned = PinnedSegments.of(store, path -> !sealed.containsKey(path))) {
+        try (StoreFiles pinned = PinnedSegmentDevice.of(store, path -> !sealed.containsKey(path))) {
             for (CutSegment segment : cut.segments()) {
                 if (segment.isLast()) {
                     checkGeneration(pinned, segment.id());
@@ -124,13 +123,13 @@ public final class Backup {
             }
             if (isCutOutdated) {
                 cut = BackupCut.of(pinned);
-                requireRoom(pinned, cut);
+                requireDiskSpace(pinned, cut);
             }
             return finish(pinned, cut, start);
         }
     }
 
-    private void noteGenerations() throws IOException {
+    private void recordGenerations() throws IOException {
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             for (SegmentFile file : store.segments(bucketId)) {
                 generations.put(file.id(), generationOf(store, file.id()));
@@ -141,7 +140,7 @@ public final class Backup {
     private static long generationOf(StoreFiles files, SegmentId id) {
         try {
             return files.erasedNanos(id);
-        } catch (IOException _) { // copying meets the same, and reports it
+        } catch (IOException _) { // the copy step will report the error
             return 0;
         }
     }
@@ -151,8 +150,8 @@ public final class Backup {
         isCutOutdated |= generation != 0 && generation != generations.getOrDefault(id, 0L);
     }
 
-    /** Settings with the features that a server has added since the store was opened here. */
-    private MetaFile metaNow() throws IOException {
+    /** Rereads {@code meta.json}, since a running server may have added features to it. */
+    private MetaFile currentMeta() throws IOException {
         return MetaFile.readIfUndamaged(store.device()).orElse(store.meta());
     }
 
@@ -169,7 +168,7 @@ public final class Backup {
         BackupManifest manifest =
                 BackupManifest.of(
                         target.nextId(start),
-                        metaNow(),
+                        currentMeta(),
                         clock.instant().toString(),
                         cut.isOfOneInstant(),
                         copies,
@@ -178,7 +177,7 @@ public final class Backup {
         return new Result(manifest, copiedFiles, copiedBytes);
     }
 
-    private void requireRoom(StoreFiles files, BackupCut cut) throws IOException {
+    private void requireDiskSpace(StoreFiles files, BackupCut cut) throws IOException {
         long needed = 0;
         for (CutSegment segment : cut.segments()) {
             if (!sealed.containsKey(segment.id().dataFile())
@@ -196,7 +195,7 @@ public final class Backup {
         }
     }
 
-    /** Path of the copy that the target has, else of the one that would be made. */
+    /** Returns the path of the segment's existing copy in the target, or else of a new copy. */
     private String pathOf(StoreFiles files, CutSegment segment) throws IOException {
         String plain = pathOf(target, segment.id(), segment.identity());
         String packed = plain.replace(".evts", BackupTarget.PACKED_SUFFIX);
@@ -208,7 +207,7 @@ public final class Backup {
                 : plain;
     }
 
-    /** Length of a segment's file if it is packed and can be copied as it is. */
+    /** Returns the file length if the segment is packed and can be copied without unpacking. */
     private static OptionalLong packedBytes(StoreFiles files, CutSegment segment)
             throws IOException {
         try (DeviceFile source = files.device().openForReading(segment.id().dataFile())) {
@@ -220,14 +219,14 @@ public final class Backup {
         }
     }
 
-    /** Not the last segment of a bucket in the backup: a restored store appends to that one. */
+    /** A bucket's last segment is never kept packed, because a restored store appends to it. */
     private static boolean staysPacked(CutSegment segment, DeviceFile source) throws IOException {
         return source.isPacked()
                 && BackupTarget.logBytes(source) == segment.end()
                 && !segment.isLast();
     }
 
-    /** Path in a target of the segment with this identity. */
+    /** Returns the path in the target for a copy of a segment with the given identity hash. */
     static String pathOf(BackupTarget target, SegmentId id, String identity) throws IOException {
         return target.segmentsDirectory(id.bucketId())
                 + "/"
@@ -237,23 +236,23 @@ public final class Backup {
     private SegmentCopy copyOf(StoreFiles files, CutSegment segment) throws IOException {
         String path = pathOf(files, segment);
         long length = target.lengthOf(path);
-        SegmentCopy noted = undamaged.get(path);
-        if (noted != null && length == noted.lengthBytes()) {
-            reportDamage(segment);
-            return noted;
+        SegmentCopy listed = intactCopies.get(path);
+        if (listed != null && length == listed.lengthBytes()) {
+            reportCorruption(segment);
+            return listed;
         }
-        if (noted == null && length == segment.end()) {
-            Optional<SegmentCopy> found = leftBehind(segment, path);
+        if (listed == null && length == segment.end()) {
+            Optional<SegmentCopy> found = reuseOrphanedCopy(segment, path);
             if (found.isPresent()) {
-                reportDamage(segment);
+                reportCorruption(segment);
                 return found.get();
             }
         }
         if (segment.file().kind() == Kind.MISSING) {
             return missing(segment);
         }
-        // Name and contents come from one open file: later backups trust the name's generation.
-        try (StoreFiles pinned = PinnedSegments.of(files, segment.id().dataFile()::equals)) {
+        // Take name and contents from one open file: later backups trust the name's generation.
+        try (StoreFiles pinned = PinnedSegmentDevice.of(files, segment.id().dataFile()::equals)) {
             checkGeneration(pinned, segment.id());
             return copy(pinned, segment.in(pinned), path);
         } catch (NoSuchFileException | FileNotFoundException _) {
@@ -261,8 +260,8 @@ public final class Backup {
         }
     }
 
-    /** Reports them all: their damage may be where nothing is read, as the target has it. */
-    private void reportPartitionsOutOfService() throws IOException {
+    /** Reports offline partitions, whose corrupt segments may be reused and thus never read. */
+    private void reportOfflinePartitions() throws IOException {
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             store.damageNotes(bucketId)
                     .forEach((partitionId, damage) ->
@@ -271,20 +270,21 @@ public final class Backup {
         }
     }
 
-    /** Reports what is damaged here, though the target has it undamaged. */
-    private void reportDamage(CutSegment segment) {
+    /** Reports corruption in the store's segment even though the target has an intact copy. */
+    private void reportCorruption(CutSegment segment) {
         segment.damages().forEach(damage -> listener.damaged(damage.problem()));
         if (segment.file().kind() == Kind.MISSING) {
             listener.damaged(store.describe(segment.id().dataFile()) + " is missing");
         }
     }
 
-    private Optional<SegmentCopy> leftBehind(CutSegment segment, String path) throws IOException {
-        if (!damagesOf(segment, path).isEmpty()) {
+    private Optional<SegmentCopy> reuseOrphanedCopy(CutSegment segment, String path)
+            throws IOException {
+        if (!verifyCopy(segment, path).isEmpty()) {
             return Optional.empty();
         }
         try (DeviceFile file = target.device().openForReading(path)) {
-            return Optional.of(noted(segment, path, copier.checksum(file), List.of()));
+            return Optional.of(manifestEntry(segment, path, copier.checksum(file), List.of()));
         }
     }
 
@@ -309,8 +309,8 @@ public final class Backup {
                     copier.copy(isPacked ? source.stored() : source, length, device, temporaryPath);
         }
         Set<String> found = new LinkedHashSet<>(copied.problems());
-        found.addAll(damagesOf(segment, temporaryPath));
-        segment.damages().forEach(damage -> found.add(damage.problem())); // such as a cut-off end
+        found.addAll(verifyCopy(segment, temporaryPath));
+        segment.damages().forEach(damage -> found.add(damage.problem())); // such as a truncation
         List<String> damages = List.copyOf(found);
         damages.forEach(listener::damaged);
         // The segment may have been compacted since its path was chosen.
@@ -325,16 +325,16 @@ public final class Backup {
         device.rename(temporaryPath, name);
         copiedFiles++;
         copiedBytes += length;
-        return noted(segment, name, copied.sha256(), damages);
+        return manifestEntry(segment, name, copied.sha256(), damages);
     }
 
-    private List<String> damagesOf(CutSegment segment, String path) throws IOException {
+    private List<String> verifyCopy(CutSegment segment, String path) throws IOException {
         SegmentId id = segment.id();
         return SegmentCopier.verify(
                 target.device(), path, id, store.describe(id.dataFile()), segment.end());
     }
 
-    private static SegmentCopy noted(
+    private static SegmentCopy manifestEntry(
             CutSegment segment, String path, String sha256, List<String> damages) {
         SegmentId id = segment.id();
         return new SegmentCopy(

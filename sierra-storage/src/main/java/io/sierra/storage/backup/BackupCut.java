@@ -21,50 +21,48 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Contents of a backup: the log of each bucket up to its end at one instant, soon after the backup
+ * A consistent snapshot position for a backup: the end of each bucket's log, soon after the backup
  * began.
  *
- * <p>That is a prefix of the bucket's log with everything that was acknowledged before. An
- * acknowledged event is in the file, so it is in a segment that is listed, before the end that is
- * found afterwards. A server changes none of these bytes later: it adds frames after them, and
- * segments, and rewrites indexes, which are not copied.
+ * <p>The log up to that end contains everything acknowledged before the backup. An acknowledged
+ * event is already in its file, so it is in a listed segment, before the end that is found
+ * afterwards. A server never changes these bytes: it only appends frames and segments, and rewrites
+ * indexes, which are not copied.
  *
- * <p>If possible, the ends of all buckets are of one instant. Then no event is in the backup
- * without those, of any partition, that were acknowledged before it was sent. For that the ends are
- * read in rounds until a whole round has found nothing new: between that round and the one before,
- * all of them were as they are here. (Y. Afek et al., Atomic Snapshots of Shared Memory, 1993, call
- * it a double collect.)
+ * <p>If possible, the ends of all buckets are from one instant. Then the backup never has an event
+ * without all events, in any partition, that were acknowledged before it was sent. To achieve this,
+ * the ends are read repeatedly until a whole round finds no change (the "double collect" of Y. Afek
+ * et al., Atomic Snapshots of Shared Memory, 1993).
  *
- * @param segments by bucket, then number
- * @param partitions those that have events
- * @param isOfOneInstant false if each round found something new until the time was up: then each
- *     end is of an instant of its own
+ * @param segments ordered by bucket, then by segment number
+ * @param partitions the ends of the non-empty partitions
+ * @param isOfOneInstant false if the ends kept changing until the timeout, so that each is from a
+ *     different instant
  */
 record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boolean isOfOneInstant) {
 
     private static final int IDENTITY_DIGITS = 32;
 
-    /** Tells the time of an erasure from that of an accepted loss. */
+    /** Distinguishes an erasure time from an accepted-loss time in a segment's identity. */
     private static final long ERASURE_FACTOR = 31;
 
-    /** Limit for a store that is written all the time and may never have a round without news. */
-    private static final long MAX_FOLLOWING_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** Timeout of the double collect, which may never converge under continuous writes. */
+    private static final long DOUBLE_COLLECT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * A segment up to the cut.
+     * The part of a segment that is within the cut.
      *
-     * @param identity the same for segments that hold the same log up to the same end, whether they
-     *     are sealed or not
-     * @param isLast whether it is the last segment of its bucket in the cut
+     * @param identity a hash that is equal for segments with the same log and end, sealed or not
+     * @param isLast true for the last segment of its bucket in the cut
      */
     record CutSegment(SegmentFile file, LogEnd logEnd, String identity, boolean isLast) {
-        /** Identifies the segment by the generation of its file that {@code store} reads. */
+        /** Creates an instance for the file generation that {@code store} reads. */
         static CutSegment of(StoreFiles store, SegmentFile file, LogEnd end, boolean isLast) {
-            String identity = BackupCut.identity(file.id(), changedNanos(store, file), end);
+            String identity = BackupCut.identity(file.id(), rewriteMarker(store, file), end);
             return new CutSegment(file, end, identity, isLast);
         }
 
-        /** The same part of the log, in the generation that {@code store} reads. */
+        /** Returns the same log range, for the file generation that {@code store} reads. */
         CutSegment in(StoreFiles store) {
             return of(store, file, logEnd, isLast);
         }
@@ -78,7 +76,7 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
             return logEnd.fileOffset();
         }
 
-        /** Corruption that was found if the segment had to be read. */
+        /** Returns the corruption found while locating the end, if the segment had to be read. */
         List<Damage> damages() {
             return logEnd.damages();
         }
@@ -93,7 +91,7 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
                 }
             }
         }
-        boolean isOfOneInstant = followToOneInstant(List.copyOf(tails.values()));
+        boolean isOfOneInstant = doubleCollect(List.copyOf(tails.values()));
         if (tails.size() == 1 || !isOfOneInstant) {
             for (LogTail tail : tails.values()) {
                 tail.catchUp();
@@ -102,11 +100,10 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
         return cutAt(tails, store, isOfOneInstant);
     }
 
-    private static boolean followToOneInstant(List<LogTail> tails) throws IOException {
+    private static boolean doubleCollect(List<LogTail> tails) throws IOException {
         long start = System.nanoTime();
-        boolean isOfOneInstant =
-                tails.size() < 2; // a single log was like this at some instant, wherever it ends
-        while (!isOfOneInstant && System.nanoTime() - start < MAX_FOLLOWING_NANOS) {
+        boolean isOfOneInstant = tails.size() < 2; // any end of a single log is a point in time
+        while (!isOfOneInstant && System.nanoTime() - start < DOUBLE_COLLECT_TIMEOUT_NANOS) {
             isOfOneInstant = true;
             for (LogTail tail : tails) {
                 isOfOneInstant &= !tail.follow();
@@ -147,10 +144,11 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
     }
 
     /**
-     * End of a segment's log. The next segment tells it for all but the last, so the segment itself
-     * is not read: its file may even be missing, and be in the target.
+     * Finds the end of a segment's log. Except for the last segment, the next segment records it,
+     * so the segment itself is not read: it may even be missing from the store but be in the
+     * target.
      *
-     * @param previous end of the segment before, which holds if nothing is left of this one
+     * @param previous the end of the preceding segment, used if this one has no frames left
      */
     private static LogEnd endOf(StoreFiles store, SegmentFile file, LogEnd previous)
             throws IOException {
@@ -163,7 +161,7 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
                     return LogEnd.of(dataEnd, positions.get());
                 }
             } catch (CorruptSegmentException | NoSuchFileException _) {
-                // then the segment itself has to tell
+                // Fall back to scanning the segment itself.
             }
         }
         return file.hasFrames()
@@ -172,27 +170,27 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
     }
 
     /**
-     * A segment in which a loss was accepted, or events were erased, is another one, though its
-     * logs end the same. 0 if it is as it was written.
+     * Returns a value that changes when a segment is rewritten by an erasure or an accepted loss,
+     * although its log ends stay the same. Returns 0 if the segment was never rewritten.
      */
-    private static long changedNanos(StoreFiles store, SegmentFile file) {
+    private static long rewriteMarker(StoreFiles store, SegmentFile file) {
         try {
             return store.header(file.id()).lossAcceptedNanos()
                     + ERASURE_FACTOR * store.erasedNanos(file.id());
-        } catch (IOException _) { // copying meets the same, and reports it
+        } catch (IOException _) { // the copy step will report the error
             return 0;
         }
     }
 
     /**
-     * Identity of a log's contents: the chain's digest of every partition at its end.
+     * Computes a segment's identity hash from the chain digest of every partition at its end.
      *
-     * @param distinction between segments whose logs end the same but whose bytes differ; 0 if none
+     * @param rewriteMarker distinguishes segments with equal log ends but different bytes, or 0
      */
-    static String identity(SegmentId id, long distinction, LogEnd end) {
+    static String identity(SegmentId id, long rewriteMarker, LogEnd end) {
         Sha256 sha = new Sha256();
-        if (distinction != 0) {
-            sha.add(distinction);
+        if (rewriteMarker != 0) {
+            sha.add(rewriteMarker);
         }
         sha.add(id.bucketId());
         sha.add(id.segmentNumber());
@@ -204,7 +202,7 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
                     sha.add(position.lastLogIndex());
                     sha.add(position.digest());
                     if (position.damaged()) {
-                        sha.add(1); // a repair changes its checkpoints
+                        sha.add(1); // a repair rewrites the checkpoints
                     }
                 });
         return sha.hex().substring(0, IDENTITY_DIGITS);

@@ -1,20 +1,20 @@
 package io.sierra.storage.backup;
 
-/** Listener to the progress of a backup or a restore; may slow it down by taking its time. */
+/** Receives the progress of a backup or restore. A listener may block to throttle it. */
 public interface BackupListener {
     BackupListener NONE = new BackupListener() {};
 
-    /** Tells how many bytes will be read. */
+    /** Reports the total number of bytes that will be read. */
     default void planned(long lengthBytes) {}
 
-    /** Tells how many more bytes have been read. */
+    /** Reports that {@code lengthBytes} more bytes have been read. */
     default void read(long lengthBytes) {}
 
-    /** Tells how many erasures were carried out that are later than the restored backup. */
+    /** Reports how many erasures from later backups the restore applied. */
     default void erased(int erasures) {}
 
-    /** Tells how many orders to expire were given again that are later than the restored backup. */
-    default void expired(int orders) {}
+    /** Reports how many tombstones from later backups the restore wrote into the new store. */
+    default void expired(int tombstones) {}
 
     /** Describes a deletion from a later backup that the restore applied. */
     default void applied(String deletion) {}
@@ -22,9 +22,9 @@ public interface BackupListener {
     /** Describes a deletion from a later backup that the restore skipped, with the reason. */
     default void skipped(String deletion) {}
 
-    /** Names a later backup whose erasures are not carried out: its store went another way. */
+    /** Reports a later backup whose tombstones are ignored because its history has diverged. */
     default void ofAnotherHistory(String backupId) {}
 
-    /** Something does not verify; the message names file and offset. */
+    /** Reports corruption; the message names the file and offset. */
     default void damaged(String problem) {}
 }

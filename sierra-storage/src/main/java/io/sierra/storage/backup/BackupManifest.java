@@ -16,16 +16,16 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Description of one backup. It is written last: a backup without it does not exist.
+ * The manifest of one backup. It is written last, so a backup without one does not exist.
  *
- * @param id names the backup: when it began, in UTC
- * @param store settings of the store, as its {@code meta.json} says
- * @param finishedAt in UTC, ISO 8601
- * @param isOfOneInstant whether all buckets are as they were at one instant; if not, an event may
- *     be there without one that was acknowledged before it was sent
- * @param segments by bucket, then number, without a gap
- * @param partitions those that have events
- * @param checksum SHA-256 of this manifest as it is written with an empty {@code checksum}
+ * @param id the backup's name, which is its start time in UTC
+ * @param store the store's settings, as in its {@code meta.json}
+ * @param finishedAt the completion time in UTC, in ISO 8601 format
+ * @param isOfOneInstant true for a point-in-time snapshot of all buckets; otherwise the backup may
+ *     have an event but lack one that was acknowledged before that event was sent
+ * @param segments ordered by bucket, then by segment number, without gaps
+ * @param partitions the ends of the non-empty partitions
+ * @param checksum the SHA-256 of this manifest, serialized with an empty {@code checksum}
  */
 public record BackupManifest(
         @JsonProperty(BackupManifest.FORMAT_VERSION_FIELD) int formatVersion,
@@ -36,13 +36,13 @@ public record BackupManifest(
         @JsonProperty("segments") List<SegmentCopy> segments,
         @JsonProperty("partitions") List<PartitionEnd> partitions,
         @JsonProperty("checksum") String checksum) {
-    /** Version 1 did not say whether it is of one instant. */
+    /** The oldest readable version; version 1 lacked {@code of_one_instant}. */
     private static final int FORMAT_VERSION = 2;
 
-    /** The store lists features. */
+    /** The version for backups of a store that lists features. */
     private static final int FORMAT_VERSION_WITH_FEATURES = 3;
 
-    /** Some files are packed. */
+    /** The version for backups with packed segment files. */
     private static final int FORMAT_VERSION_WITH_PACKED = 4;
 
     private static final String FORMAT_VERSION_FIELD = "format_version";
@@ -56,12 +56,12 @@ public record BackupManifest(
                     .build();
 
     /**
-     * A segment's log up to where the backup ends.
+     * The copy of one segment, up to the end of the backup.
      *
-     * @param file in the target's directory
-     * @param lengthBytes of the log from offset 0 on, and of the file unless that is packed
-     * @param sha256 of the file, as {@code sha256sum} prints it
-     * @param damages parts that did not verify; such a copy is never used again
+     * @param file the path relative to the target directory
+     * @param lengthBytes the length of the log, which is also the file length unless it is packed
+     * @param sha256 the file's checksum, as {@code sha256sum} prints it
+     * @param damages descriptions of the corrupt parts; a corrupt copy is never reused
      */
     public record SegmentCopy(
             @JsonProperty("bucket") int bucketId,
@@ -76,10 +76,10 @@ public record BackupManifest(
     }
 
     /**
-     * End of a partition's events.
+     * The end of a partition in the backup.
      *
-     * @param events how many, as sequences have no gaps
-     * @param lastSequence of the last event
+     * @param events the number of events, which follows from the gapless sequences
+     * @param lastSequence the sequence of the last event
      */
     public record PartitionEnd(
             @JsonProperty("partition") int partitionId,
@@ -91,7 +91,7 @@ public record BackupManifest(
         partitions = List.copyOf(partitions);
     }
 
-    /** A manifest with its checksum. */
+    /** Creates a manifest and computes its checksum. */
     static BackupManifest of(
             String id,
             MetaFile store,
@@ -112,7 +112,7 @@ public record BackupManifest(
         return manifest.withChecksum(manifest.computedChecksum());
     }
 
-    /** The oldest version that can say it, for older programs. */
+    /** Picks the oldest format version that suffices, so that older releases can read it. */
     private static int formatVersionOf(MetaFile store, List<SegmentCopy> segments) {
         if (segments.stream().anyMatch(copy -> copy.file().endsWith(BackupTarget.PACKED_SUFFIX))) {
             return FORMAT_VERSION_WITH_PACKED;
@@ -121,15 +121,14 @@ public record BackupManifest(
     }
 
     /**
-     * Reads a manifest.
+     * Parses a manifest.
      *
-     * @throws IOException if it is not one as it was written, or of another format version, naming
-     *     {@code file}
+     * @throws IOException if the manifest is corrupt or has an unsupported format version
      */
     static BackupManifest parse(byte[] json, String file) throws IOException {
         try {
             JsonNode fields = JSON.readTree(json);
-            requireKnownVersion(fields, file); // other versions have other fields: no damage
+            requireKnownVersion(fields, file); // first, or other versions would look corrupt
             BackupManifest manifest = JSON.treeToValue(fields, BackupManifest.class);
             if (manifest == null) {
                 throw new IOException(file + " is corrupt: the file is empty");
@@ -162,7 +161,7 @@ public record BackupManifest(
         try {
             return (JSON.writeValueAsString(this) + "\n").getBytes(StandardCharsets.UTF_8);
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException(e); // these types have no other values
+            throw new IllegalStateException(e); // these types always serialize
         }
     }
 
@@ -174,12 +173,12 @@ public record BackupManifest(
         return partitions.stream().mapToLong(PartitionEnd::events).sum();
     }
 
-    /** Length of all its logs together, those included that it shares with other backups. */
+    /** Returns the total length of all segments, including those shared with other backups. */
     public long lengthBytes() {
         return segments.stream().mapToLong(SegmentCopy::lengthBytes).sum();
     }
 
-    /** Damages that were found when the backup was made. */
+    /** Returns the corruption that was found when the backup was made. */
     public List<String> damages() {
         return segments.stream().flatMap(copy -> copy.damages().stream()).toList();
     }

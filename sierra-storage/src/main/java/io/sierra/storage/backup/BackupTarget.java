@@ -31,26 +31,26 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * A directory with backups of one store.
+ * A directory that holds the backups of one store.
  *
  * <pre>
- * store-id                                   the store that all backups here are of
- * manifests/2026-11-21T17-13-01.042Z.json    one for each backup, see {@link BackupManifest}
- * segments/00000/0000000007-4c1f….evts       segments of bucket 0, shared by the backups
- * segments/00000/0000000003-77d0…-packed.evts    one that is packed, as in the store
- * segments/00000/0000000008-90ab…-damaged-5e….evts    one that did not verify
- * LOCK                                       one process at a time
+ * store-id                                          the id of the store
+ * manifests/2026-11-21T17-13-01.042Z.json           one {@link BackupManifest} per backup
+ * segments/00000/0000000007-4c1f….evts              a segment of bucket 0, shared by backups
+ * segments/00000/0000000003-77d0…-packed.evts       a packed segment, as in the store
+ * segments/00000/0000000008-90ab…-damaged-5e….evts  a corrupt segment
+ * LOCK                                              excludes other processes
  * </pre>
  *
- * Files that have these names are complete and durable, and never change. Those that no manifest
- * names belong to a backup that did not end, and are used by the next one or removed.
+ * Files with these names are complete, durable and immutable. A segment file that no manifest lists
+ * is left from an interrupted backup, and the next backup reuses or removes it.
  */
 public final class BackupTarget implements AutoCloseable {
 
     private static final String MANIFESTS = "manifests";
     private static final String MANIFEST_SUFFIX = ".json";
 
-    /** End of the names of packed copies: releases that know none take no such file for theirs. */
+    /** The suffix of packed copies, which keeps releases without packing from reusing them. */
     static final String PACKED_SUFFIX = "-packed.evts";
 
     private static final Pattern ID =
@@ -58,7 +58,7 @@ public final class BackupTarget implements AutoCloseable {
     private static final DateTimeFormatter ID_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
-    /** Names that a killed first backup leaves, and the last one from an empty file system. */
+    /** Files allowed in a new target: leftovers of an interrupted first backup, and lost+found. */
     private static final Set<String> NAMES_WITHOUT_STORE_ID =
             Set.of(
                     "LOCK",
@@ -70,10 +70,10 @@ public final class BackupTarget implements AutoCloseable {
     private final Device device;
 
     /**
-     * Manifests of a target.
+     * The manifests in a target.
      *
-     * @param readable oldest first
-     * @param problems of those that cannot be read, naming their files
+     * @param readable the readable manifests, oldest first
+     * @param problems an error message for each unreadable manifest
      */
     public record Contents(List<BackupManifest> readable, List<String> problems) {}
 
@@ -82,9 +82,9 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /**
-     * Opens a directory with backups.
+     * Opens an existing backup target.
      *
-     * @throws IOException if there are none in it
+     * @throws IOException if the directory is not a backup target
      */
     public static BackupTarget open(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
@@ -93,7 +93,7 @@ public final class BackupTarget implements AutoCloseable {
         return open(FileDevice.open(directory));
     }
 
-    /** Opens backups on a device, and closes the device with them, also if this fails. */
+    /** Opens an existing target and takes ownership of the device, closing it on failure. */
     public static BackupTarget open(Device device) throws IOException {
         try {
             if (!device.exists(STORE_ID)) {
@@ -109,19 +109,19 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /**
-     * Opens a directory for backups of a store, or creates it, and takes it for this process.
+     * Opens or creates the backup target of a store, and locks it.
      *
-     * @throws IOException if it is a data directory or holds other files, if it holds backups of
-     *     another store, or if another process has it
+     * @throws IOException if the directory is a data directory, holds unrelated files or backups of
+     *     another store, or is locked by another process
      */
     public static BackupTarget openOrCreate(Path directory, UUID storeId) throws IOException {
         return openOrCreate(FileDevice.open(directory), storeId);
     }
 
-    /** The same on a device, which is closed with it, also if this fails. */
+    /** Like {@link #openOrCreate(Path, UUID)}; takes ownership of the device, even on failure. */
     public static BackupTarget openOrCreate(Device device, UUID storeId) throws IOException {
         try {
-            requireNothingElse(device);
+            requireNoUnrelatedFiles(device);
             device.lock();
             BackupTarget target = new BackupTarget(device);
             target.claim(storeId);
@@ -132,8 +132,10 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
-    /** Refuses other files: later they would be hard to tell from those of a backup. */
-    private static void requireNothingElse(Device device) throws IOException {
+    /**
+     * Rejects a directory with unrelated files, which could later be confused with backup files.
+     */
+    private static void requireNoUnrelatedFiles(Device device) throws IOException {
         if (device.exists(STORE_ID)) return;
         if (device.exists("meta.json") || device.exists("buckets")) {
             throw new IOException(
@@ -164,7 +166,7 @@ public final class BackupTarget implements AutoCloseable {
         AtomicFile.write(device, STORE_ID, (storeId + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Takes the directory for this process until {@link #close}. */
+    /** Locks the directory against other processes until {@link #close}. */
     public void lock() throws IOException {
         device.lock();
     }
@@ -185,10 +187,10 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /**
-     * One backup.
+     * Reads the manifest of a backup.
      *
-     * @param id its name; empty for the newest
-     * @throws IOException if there is none of this name or its manifest is damaged
+     * @param id the backup's id, or empty for the newest backup
+     * @throws IOException if there is no such backup or its manifest is corrupt
      */
     public BackupManifest manifest(Optional<String> id) throws IOException {
         List<String> names =
@@ -210,9 +212,7 @@ public final class BackupTarget implements AutoCloseable {
         return BackupManifest.parse(AtomicFile.read(device, path), device.describe(path));
     }
 
-    /**
-     * Name of the newest backup, whether its manifest is readable or not; empty if there is none.
-     */
+    /** Returns the id of the newest backup, even if its manifest is unreadable. */
     private Optional<String> newestId() throws IOException {
         return device.list(MANIFESTS).stream()
                 .filter(name -> name.endsWith(MANIFEST_SUFFIX))
@@ -221,9 +221,7 @@ public final class BackupTarget implements AutoCloseable {
                 .max(Comparator.naturalOrder());
     }
 
-    /**
-     * Name of a backup that began then: in the order of backups, even if the clock was set back.
-     */
+    /** Returns an id for a new backup that sorts after all others, even if the clock went back. */
     String nextId(Instant start) throws IOException {
         String id = ID_FORMAT.format(start);
         Optional<String> newest = newestId();
@@ -232,19 +230,18 @@ public final class BackupTarget implements AutoCloseable {
                 : ID_FORMAT.format(Instant.from(ID_FORMAT.parse(newest.get())).plusMillis(1));
     }
 
-    /** Ends a backup: from now on it exists. Its segments must be durable. */
+    /** Commits a backup by writing its manifest. Its segments must already be durable. */
     void write(BackupManifest manifest) throws IOException {
         AtomicFile.write(device, manifestPath(manifest.id()), manifest.toJson());
     }
 
     /**
-     * Removes old backups, and all files that no backup left needs. Only with the lock.
+     * Removes old backups and all unreferenced files. The caller must hold the lock.
      *
-     * @param keep number of the newest undamaged backups that stay, at least 1, with all that are
-     *     newer than the oldest of these; empty for all
-     * @return names of those that are removed
-     * @throws IOException if a manifest cannot be read, since its files are unknown; nothing is
-     *     removed
+     * @param keep how many of the newest intact backups to keep (at least 1), along with any
+     *     corrupt backup newer than the oldest of them; empty to keep all backups
+     * @return the ids of the removed backups
+     * @throws IOException if a manifest is unreadable; its files are unknown, so nothing is removed
      */
     public List<String> prune(OptionalInt keep) throws IOException {
         Contents contents = contents();
@@ -256,13 +253,13 @@ public final class BackupTarget implements AutoCloseable {
         for (BackupManifest manifest : manifests.subList(0, removed)) {
             device.delete(manifestPath(manifest.id()));
         }
-        device.syncDirectory(MANIFESTS); // or a manifest could come back without its files
+        device.syncDirectory(MANIFESTS); // else a crash could revive a manifest without files
         removeUnneeded(manifests.subList(removed, manifests.size()));
         return manifests.subList(0, removed).stream().map(BackupManifest::id).toList();
     }
 
-    private static int firstToKeep(List<BackupManifest> manifests, int undamaged) {
-        int left = undamaged;
+    private static int firstToKeep(List<BackupManifest> manifests, int intactCount) {
+        int left = intactCount;
         for (int i = manifests.size() - 1; i >= 0; i--) {
             if (manifests.get(i).damages().isEmpty() && --left == 0) {
                 return i;
@@ -292,14 +289,14 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
-    /** Directory with the segments of a bucket, which is created. */
+    /** Returns the directory for a bucket's segments, creating it if necessary. */
     String segmentsDirectory(int bucketId) throws IOException {
         String directory = TargetLayout.segmentsDirectory(bucketId);
         device.createDirectories(directory);
         return directory;
     }
 
-    /** Length of the log in a file, or -1 if there is none. */
+    /** Returns the length of the log in a file, or -1 if the file does not exist. */
     long lengthOf(String path) throws IOException {
         if (!device.exists(path)) {
             return -1;
@@ -309,15 +306,15 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
-    /** A packed file has room for a frame behind its log. */
+    /** Returns the length of a file's log; a packed file has space for one more frame after it. */
     static long logBytes(DeviceFile file) throws IOException {
         return file.size() - (file.isPacked() ? FrameEncoder.lengthOfEmpty() : 0);
     }
 
     /**
-     * Opens the file of a copy.
+     * Opens a segment copy for reading.
      *
-     * @throws IOException if it is missing or not as long as noted
+     * @throws IOException if the file is missing or its length differs from the manifest
      */
     public DeviceFile open(SegmentCopy copy) throws IOException {
         DeviceFile file = device.openForReading(copy.file());
@@ -329,12 +326,12 @@ public final class BackupTarget implements AutoCloseable {
         return file;
     }
 
-    /** Walks over the frames of a copy of this segment. */
+    /** Opens an iterator over the frames of a segment copy. */
     public FrameWalk walk(SegmentCopy copy, SegmentId segment) throws IOException {
         return FrameWalk.upTo(new FrameSearch(segment, open(copy)), copy.lengthBytes());
     }
 
-    /** Name of a copy's file, for people. */
+    /** Returns the path of a segment copy, for messages. */
     public String describe(SegmentCopy copy) {
         return device.describe(copy.file());
     }
@@ -351,7 +348,7 @@ public final class BackupTarget implements AutoCloseable {
         return MANIFESTS + "/" + id + MANIFEST_SUFFIX;
     }
 
-    /** Releases the lock if this has it. */
+    /** Closes the device, which releases the lock if it is held. */
     @Override
     public void close() throws IOException {
         device.close();

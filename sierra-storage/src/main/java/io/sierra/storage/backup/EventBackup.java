@@ -28,26 +28,25 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a backup of events that come from elsewhere, such as from a cluster, whose nodes have logs
- * that differ and may each have some of the partitions. It is the same as the backup of a lone node
- * that has stored these events: a {@link BucketCopy} for each bucket.
+ * Creates a backup from events instead of files. This suits a cluster, whose nodes have different
+ * logs and may each hold only some partitions. The result equals the backup of a standalone server
+ * with the same events, and is written by one {@link BucketBackupWriter} per bucket.
  *
- * <p>It asks for the events since the last backup, and for the last one before them, which has to
- * be the same: a store that was restored and then went another way needs another target.
+ * <p>The backup is incremental. It also rereads the last event of the previous backup, which must
+ * match: a store that has diverged after a restore needs a new target. GONE frames stand in for
+ * expired events; see {@link ExpiredRangeFiller}.
  *
- * <p>Gone frames stand for the events that have expired, see {@link EventGaps}.
- *
- * <p>An order after the end may hide events before it for the sake of newer ones: the position of a
- * group, a snapshot, the last version of a stream. The backup would have neither. So it goes on to
- * a later cut then, in all partitions: a position must not be ahead of the events. After {@value
- * #MAX_CUTS} cuts only the affected partitions are extended, and the backup fails if one never
- * catches up.
+ * <p>A tombstone after the cut may remove earlier events because newer ones replace them, such as a
+ * group's checkpoint, a snapshot or a stream's last version. The backup would then have neither, so
+ * it advances to a later cut. It does so in all partitions, because a checkpoint must not be ahead
+ * of the events. After {@value #MAX_CUTS} cuts only the affected partitions are extended, and the
+ * backup fails if one never catches up.
  */
 public final class EventBackup {
-    /** Limit for a store in which events expire as soon as they are stored. */
+    /** Bounds the number of cuts in a store whose events expire as soon as they are stored. */
     private static final int MAX_CUTS = 5;
 
-    /** Limit for the rounds in which a single partition follows its tombstones. */
+    /** Bounds how often a single partition is extended to catch up with its tombstones. */
     private static final int MAX_ROUNDS = 200;
 
     private final MetaFile store;
@@ -55,22 +54,22 @@ public final class EventBackup {
     private final BackupTarget target;
     private final BackupListener listener;
 
-    /** Features that what was copied needs; the node that was asked may not have them yet. */
-    private final Set<String> needed = new TreeSet<>();
+    /** Store features that the copied data requires; the queried node may not list them yet. */
+    private final Set<String> requiredFeatures = new TreeSet<>();
 
     /**
      * A partition in which tombstones after the copied range may have removed events of that range.
      *
-     * @param tombstonesEnd exclusive end of the last such tombstone
-     * @param isIncomplete whether the backup needs the log up to there
+     * @param tombstonesEnd the sequence after the last such tombstone
+     * @param isIncomplete true if the backup must be extended to {@code tombstonesEnd}
      */
-    private record Overtaken(int partitionId, long tombstonesEnd, boolean isIncomplete) {}
+    private record OvertakenPartition(int partitionId, long tombstonesEnd, boolean isIncomplete) {}
 
     /**
-     * A later end of a backup.
+     * A consistent snapshot position, to which a backup can be extended.
      *
-     * @param features that the store has by then
-     * @param ends exclusive, by partition
+     * @param features the store's features at that position
+     * @param ends the exclusive end sequence of each partition
      */
     public record Cut(Set<String> features, List<Long> ends, boolean isOfOneInstant) {}
 
@@ -82,52 +81,49 @@ public final class EventBackup {
         this.listener = listener;
     }
 
-    /** Source of the events. */
+    /** Supplies the events to back up. */
     @FunctionalInterface
     public interface Source {
         /**
-         * Hands over events of a partition, in their order; only those that have expired are left
-         * out.
+         * Passes a partition's unexpired events to {@code receiver}, in sequence order.
          *
-         * @param first sequence to begin at
-         * @param end exclusive
+         * @param first the first sequence to read
+         * @param end the exclusive end sequence
          */
         void read(int partitionId, long first, long end, Receiver receiver) throws IOException;
 
         /**
-         * Tells what has expired from a sequence on, up to an exclusive end at most.
+         * Returns the expired range that starts at {@code first} and ends at {@code end} at most.
          *
-         * @return null if the source knows nothing of expiry
+         * @return null if the source does not support expiry
          */
         default @Nullable ExpiredRange gone(int partitionId, long first, long end)
                 throws IOException {
             return null;
         }
 
-        /**
-         * Hands over the events of {@code $erased} in a partition from a sequence on, in any order.
-         */
+        /** Passes a partition's tombstones from sequence {@code first} on, in any order. */
         default void readOrders(int partitionId, long first, Receiver receiver)
                 throws IOException {}
 
-        /** The ends after all events that are acknowledged by now; null if it cannot tell. */
+        /** Returns a new cut after all events acknowledged so far, or null if unsupported. */
         default @Nullable Cut cutAgain() throws IOException {
             return null;
         }
     }
 
-    /** Takes one event after the other. */
+    /** Receives events one at a time. */
     @FunctionalInterface
     public interface Receiver {
         void receive(Event event) throws IOException;
     }
 
     /**
-     * An event as it is stored.
+     * A stored event with its position.
      *
-     * @param event has an id and a timestamp
-     * @param transactionId the same for events that were appended together, which follow each other
-     * @param isErased whether it has lost its metadata and payload; it has the name that it had
+     * @param event the event's contents, including id and timestamp
+     * @param transactionId shared by the consecutive events of one transaction
+     * @param isErased true if metadata and payload were erased; {@code event} has the original name
      */
     public record Event(
             NewEvent event,
@@ -137,7 +133,7 @@ public final class EventBackup {
             long sequence,
             long streamVersion,
             boolean isErased) {
-        /** An event that is not erased. */
+        /** Creates an event that is not erased. */
         public Event(
                 NewEvent event,
                 EventId id,
@@ -157,13 +153,13 @@ public final class EventBackup {
     }
 
     /**
-     * Makes a backup.
+     * Creates a backup.
      *
-     * @param store settings of a store that is made of the backup; its id is that of the target
-     * @param ends of the partitions, by id: exclusive, and between two transactions
-     * @param isOfOneInstant whether the ends are of one
-     * @throws IOException if the source lacks something, or the target cannot be written; nothing
-     *     that was there before is changed
+     * @param store the settings for a store restored from the backup, with the target's store id
+     * @param ends the exclusive end sequence of each partition, at a transaction boundary
+     * @param isOfOneInstant true if the ends form a point-in-time snapshot
+     * @throws IOException if the source lacks events or the target cannot be written; existing
+     *     backups are unchanged
      */
     public static Backup.Result make(
             MetaFile store,
@@ -182,10 +178,10 @@ public final class EventBackup {
         Instant start = clock.instant();
         BackupManifest previous = previous();
         if (previous != null) {
-            needed.addAll(previous.store().features());
+            requiredFeatures.addAll(previous.store().features());
         }
         Cut copied;
-        List<BucketCopy> buckets = new ArrayList<>();
+        List<BucketBackupWriter> buckets = new ArrayList<>();
         List<SegmentCopy> copies = new ArrayList<>();
         List<PartitionEnd> partitions = new ArrayList<>();
         int copiedFiles = 0;
@@ -193,7 +189,7 @@ public final class EventBackup {
         try (Closeable _ = () -> close(buckets)) {
             for (int id = 0; id < store.bucketCount(); id++) {
                 buckets.add(
-                        new BucketCopy(
+                        new BucketBackupWriter(
                                 target,
                                 store,
                                 id,
@@ -202,7 +198,7 @@ public final class EventBackup {
                                 listener));
             }
             copied = copyAll(new Cut(store.features(), ends, isOfOneInstant), buckets);
-            for (BucketCopy bucket : buckets) {
+            for (BucketBackupWriter bucket : buckets) {
                 copies.addAll(bucket.finish());
                 copiedFiles += bucket.copiedFiles();
                 copiedBytes += bucket.copiedBytes();
@@ -215,7 +211,7 @@ public final class EventBackup {
             }
         }
         MetaFile meta = store;
-        for (String feature : needed) {
+        for (String feature : requiredFeatures) {
             meta = meta.withAlso(feature);
         }
         BackupManifest manifest =
@@ -230,19 +226,19 @@ public final class EventBackup {
         return new Backup.Result(manifest, copiedFiles, copiedBytes);
     }
 
-    private static void close(List<BucketCopy> buckets) throws IOException {
-        for (BucketCopy bucket : buckets) {
+    private static void close(List<BucketBackupWriter> buckets) throws IOException {
+        for (BucketBackupWriter bucket : buckets) {
             bucket.close();
         }
     }
 
-    /** Copies all partitions; returns their ends in the backup, which may be later ones. */
-    private Cut copyAll(Cut first, List<BucketCopy> buckets) throws IOException {
+    /** Copies all partitions and returns the final cut, which may be later than {@code first}. */
+    private Cut copyAll(Cut first, List<BucketBackupWriter> buckets) throws IOException {
         Cut cut = first;
         for (int cuts = 1; ; cuts++) {
-            List<Overtaken> overtaken = new ArrayList<>();
+            List<OvertakenPartition> overtaken = new ArrayList<>();
             for (int id = 0; id < store.partitionCount(); id++) {
-                BucketCopy bucket = buckets.get(id % buckets.size());
+                BucketBackupWriter bucket = buckets.get(id % buckets.size());
                 copy(id, cut.ends().get(id), bucket, cuts == 1 ? bucket.lastEventOf(id) : null)
                         .ifPresent(overtaken::add);
             }
@@ -250,18 +246,19 @@ public final class EventBackup {
             if (later == null) {
                 return catchUp(cut, overtaken, buckets);
             }
-            needed.addAll(later.features());
+            requiredFeatures.addAll(later.features());
             cut = later;
         }
     }
 
     /** Extends each incomplete partition beyond the cut, until no later tombstone affects it. */
-    private Cut catchUp(Cut cut, List<Overtaken> overtaken, List<BucketCopy> buckets)
+    private Cut catchUp(
+            Cut cut, List<OvertakenPartition> overtaken, List<BucketBackupWriter> buckets)
             throws IOException {
         List<Long> ends = new ArrayList<>(cut.ends());
-        for (Overtaken partition : overtaken) {
+        for (OvertakenPartition partition : overtaken) {
             int id = partition.partitionId;
-            Optional<Overtaken> next = Optional.of(partition);
+            Optional<OvertakenPartition> next = Optional.of(partition);
             for (int round = 0; next.isPresent() && next.get().isIncomplete; round++) {
                 if (round == MAX_ROUNDS) {
                     throw new IOException(
@@ -272,7 +269,7 @@ public final class EventBackup {
                 // A new cut right before the read leaves a trim the least time to overtake it.
                 Cut now = source.cutAgain();
                 if (now != null) {
-                    needed.addAll(now.features());
+                    requiredFeatures.addAll(now.features());
                 }
                 ends.set(id, now == null ? next.get().tombstonesEnd : now.ends().get(id));
                 next = copy(id, ends.get(id), buckets.get(id % buckets.size()), /* last= */ null);
@@ -281,7 +278,7 @@ public final class EventBackup {
         return new Cut(cut.features(), ends, cut.isOfOneInstant() && ends.equals(cut.ends()));
     }
 
-    /** The newest backup that is whole, on which this one builds; null if there is none. */
+    /** Returns the newest intact backup, on which this one builds, or null if there is none. */
     private @Nullable BackupManifest previous() throws IOException {
         return target.contents().readable().stream()
                 .filter(manifest -> manifest.damages().isEmpty())
@@ -296,93 +293,95 @@ public final class EventBackup {
     }
 
     /**
-     * Copies a partition up to an exclusive end.
+     * Copies a partition up to {@code end} (exclusive).
      *
-     * @param last event that has to be the same in the source; null if there is none to compare
+     * @param last the previous backup's last event, which the source must match, or null
      */
-    private Optional<Overtaken> copy(
-            int partitionId, long end, BucketCopy bucket, BucketCopy.@Nullable LastEvent last)
+    private Optional<OvertakenPartition> copy(
+            int partitionId,
+            long end,
+            BucketBackupWriter bucket,
+            BucketBackupWriter.@Nullable LastEvent last)
             throws IOException {
-        long known = bucket.endOf(partitionId);
-        if (known > end) {
-            throw wentAnotherWay(
+        long previousEnd = bucket.endOf(partitionId);
+        if (previousEnd > end) {
+            throw divergedError(
                     "partition %d has %d events, but the last backup has %d"
-                            .formatted(partitionId, end, known));
+                            .formatted(partitionId, end, previousEnd));
         }
         if (end == 0) {
             return Optional.empty();
         }
-        Transactions transactions = new Transactions(partitionId, bucket);
-        EventGaps gaps = new EventGaps(source, partitionId, known, transactions);
+        TransactionAssembler assembler = new TransactionAssembler(partitionId, bucket);
+        ExpiredRangeFiller gaps =
+                new ExpiredRangeFiller(source, partitionId, previousEnd, assembler);
         source.read(
                 partitionId,
-                last == null ? known : last.sequence(),
+                last == null ? previousEnd : last.sequence(),
                 end,
                 event -> {
-                    if (event.sequence() >= known) {
+                    if (event.sequence() >= previousEnd) {
                         gaps.receive(event);
-                    } else if (!new BucketCopy.LastEvent(event.sequence(), event.id())
+                    } else if (!new BucketBackupWriter.LastEvent(event.sequence(), event.id())
                             .equals(last)) {
-                        throw wentAnotherWay(
+                        throw divergedError(
                                 "event %d of partition %d differs from the last backup"
                                         .formatted(event.sequence(), partitionId));
                     }
                 });
-        gaps.handOn(end);
-        transactions.flush();
-        return transactions.gaps.isEmpty()
-                ? Optional.empty()
-                : noteLaterTombstones(transactions, end);
+        gaps.flushUpTo(end);
+        assembler.flush();
+        return assembler.gaps.isEmpty() ? Optional.empty() : recordLaterTombstones(assembler, end);
     }
 
     /**
-     * Notes the tombstones after an end, up to the last one that may have made a gap before it.
-     * They have to remove the older events of their streams from the backup, too.
+     * Records the tombstones after {@code end}, up to the last one that may have caused a gap in
+     * the copied range. They must remove their streams' older events from the backup too.
      */
-    private Optional<Overtaken> noteLaterTombstones(Transactions copied, long end)
-            throws IOException {
+    private Optional<OvertakenPartition> recordLaterTombstones(
+            TransactionAssembler copied, long end) throws IOException {
         int id = copied.partitionId;
         List<Event> later = new ArrayList<>();
         source.readOrders(id, end, later::add);
         later.sort(Comparator.comparingLong(Event::sequence).reversed());
         long tombstonesEnd = end;
-        // Gone frames without a tombstone after them count as corruption.
-        boolean isIncomplete = copied.awaitsOrder;
+        // GONE frames that no tombstone follows count as corruption.
+        boolean isIncomplete = copied.awaitsTombstone;
         for (Event event : later) {
             Erasure tombstone = Erasure.parse(id, 0, 0, 0, event.event().payload());
             if (tombstone != null
                     && tombstone.expiry() != null
                     && (tombstonesEnd > end || copied.gaps.mayResultFrom(tombstone))) {
-                copied.bucket.noteOrder(id, List.of(event));
+                copied.bucket.recordTombstone(id, List.of(event));
                 tombstonesEnd = Math.max(tombstonesEnd, event.sequence() + 1);
                 // Unlike expiry by age, a trim relies on newer events.
                 isIncomplete |= tombstone.expiry() instanceof Expiry.Trim;
             }
         }
         return tombstonesEnd > end
-                ? Optional.of(new Overtaken(id, tombstonesEnd, isIncomplete))
+                ? Optional.of(new OvertakenPartition(id, tombstonesEnd, isIncomplete))
                 : Optional.empty();
     }
 
-    private IOException wentAnotherWay(String difference) {
+    private IOException divergedError(String difference) {
         return new IOException(
                 "the store has diverged from the backups in %s, for example after a restore: %s: use a new target"
                         .formatted(target.device().describe(""), difference));
     }
 
-    /** Regroups events that were appended together. */
-    private final class Transactions implements EventGaps.Listener {
+    /** Groups a partition's events into transactions and writes them to the bucket. */
+    private final class TransactionAssembler implements ExpiredRangeFiller.Listener {
         private final int partitionId;
 
-        private final BucketCopy bucket;
-        private final List<Event> gathered = new ArrayList<>();
+        private final BucketBackupWriter bucket;
+        private final List<Event> currentTransaction = new ArrayList<>();
         private final Set<StreamId> strayStreams = new HashSet<>();
-        private final SequenceGaps gaps = new SequenceGaps();
+        private final SequenceGapSet gaps = new SequenceGapSet();
 
-        /** Whether no order to expire has come since the last gap. */
-        private boolean awaitsOrder;
+        /** True if no expiry tombstone has followed the last gap yet. */
+        private boolean awaitsTombstone;
 
-        Transactions(int partitionId, BucketCopy bucket) {
+        TransactionAssembler(int partitionId, BucketBackupWriter bucket) {
             this.partitionId = partitionId;
 
             this.bucket = bucket;
@@ -391,12 +390,15 @@ public final class EventBackup {
         @Override
         public void onEvent(Event event) throws IOException {
 
-            if (!gathered.isEmpty()
-                    && !gathered.getFirst().transactionId().equals(event.transactionId())) {
+            if (!currentTransaction.isEmpty()
+                    && !currentTransaction
+                            .getFirst()
+                            .transactionId()
+                            .equals(event.transactionId())) {
                 flush();
             }
-            gathered.add(event);
-            noteFeaturesOf(event);
+            currentTransaction.add(event);
+            recordFeaturesOf(event);
         }
 
         @Override
@@ -405,36 +407,36 @@ public final class EventBackup {
             flush();
             gaps.add(bucket.endOf(partitionId), endSequence);
             bucket.addGone(partitionId, endSequence, lastVersions);
-            needed.add(Features.EXPIRED);
-            awaitsOrder = true;
+            requiredFeatures.add(Features.EXPIRED);
+            awaitsTombstone = true;
         }
 
-        private void noteFeaturesOf(Event event) {
+        private void recordFeaturesOf(Event event) {
             StreamId stream = event.event().streamId();
             if (OwnStreams.isOfRules(stream, event.partitionKey())) {
-                needed.add(Features.EXPIRED);
+                requiredFeatures.add(Features.EXPIRED);
             }
             if (stream.isLong()) {
-                needed.add(Features.LONG_IDS);
+                requiredFeatures.add(Features.LONG_IDS);
             }
             if (OwnStreams.isStrayKey(stream, event.partitionKey())) {
                 strayStreams.add(stream);
             } else if (strayStreams.contains(stream)) {
-                needed.add(Features.TAKEOVERS);
+                requiredFeatures.add(Features.TAKEOVERS);
             }
             if (Erasure.isOrder(partitionId, event.partitionKey(), event.event())) {
                 boolean expires = Erasure.isOrderToExpire(event.event());
-                needed.add(expires ? Features.EXPIRED : Features.ERASURES);
-                awaitsOrder &= !expires;
+                requiredFeatures.add(expires ? Features.EXPIRED : Features.ERASURES);
+                awaitsTombstone &= !expires;
             } else if (event.isErased()) {
-                needed.add(Features.ERASURES);
+                requiredFeatures.add(Features.ERASURES);
             }
         }
 
         void flush() throws IOException {
-            if (!gathered.isEmpty()) {
-                bucket.add(partitionId, gathered);
-                gathered.clear();
+            if (!currentTransaction.isEmpty()) {
+                bucket.add(partitionId, currentTransaction);
+                currentTransaction.clear();
             }
         }
     }

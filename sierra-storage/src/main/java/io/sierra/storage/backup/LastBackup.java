@@ -9,9 +9,9 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Time at which the last backup of a store was completed: a line in {@code last-backup} beside its
- * {@code meta.json}. A backup is made from outside, and the server learns of it here. No other part
- * of the store depends on the file.
+ * Reads and writes the completion time of a store's last backup, in the file {@code last-backup}
+ * next to {@code meta.json}. Backups run in another process, so this is how the server learns of
+ * them. Nothing else in the store depends on the file.
  */
 public final class LastBackup {
     private static final String NAME = "last-backup";
@@ -19,17 +19,17 @@ public final class LastBackup {
     private LastBackup() {}
 
     /**
-     * Notes a backup in the store's directory.
+     * Records the completion time of a backup in the store's directory.
      *
-     * @throws IOException if the directory cannot be written, which does the backup no harm
+     * @throws IOException if the directory is not writable, which does not affect the backup
      */
     public static void note(Path directory, Instant end) throws IOException {
-        Path fresh = directory.resolve(NAME + ".tmp");
-        Files.writeString(fresh, end + "\n");
-        Files.move(fresh, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+        Path temporary = directory.resolve(NAME + ".tmp");
+        Files.writeString(temporary, end + "\n");
+        Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Time of the last backup; empty if none is known. */
+    /** Returns the completion time of the last backup, or empty if it is unknown. */
     public static Optional<Instant> of(Path directory) {
         try {
             return Optional.of(Instant.parse(Files.readString(directory.resolve(NAME)).strip()));

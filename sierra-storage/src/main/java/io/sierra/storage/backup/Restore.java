@@ -24,15 +24,15 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Makes a store of a backup. Files are compared with their checksums while they are copied, the
- * indexes of sealed segments are made from the frames, and {@code meta.json} comes last: without it
- * no server takes the directory for a store.
+ * Creates a store from a backup. Checksums are verified while the files are copied, and the indexes
+ * of sealed segments are rebuilt from the frames. {@code meta.json} is written last, so no server
+ * accepts an incomplete restore as a store.
  */
 public final class Restore {
-    /** Names that a fresh file system or an attempt to lock leaves in a directory. */
-    private static final Set<String> NO_DATA = Set.of("lost+found", "LOCK");
+    /** Files that a fresh file system or a lock attempt leaves in an otherwise empty directory. */
+    private static final Set<String> IGNORED_FILES = Set.of("lost+found", "LOCK");
 
-    /** Indexes are usually smaller than this part of the data. */
+    /** For the disk space estimate: indexes are usually smaller than half of the data. */
     private static final long INDEX_DIVISOR = 2;
 
     private final BackupTarget source;
@@ -40,20 +40,20 @@ public final class Restore {
     private final Device device;
     private final BackupListener listener;
     private final SegmentCopier copier;
-    private final boolean isAsItWas;
+    private final boolean skipLaterDeletions;
 
     /** Settings of the new store. */
     private MetaFile store;
 
-    private LaterExpiries expiries = new LaterExpiries(BackupListener.NONE);
+    private TombstoneReplayer expiries = new TombstoneReplayer(BackupListener.NONE);
 
     private Restore(
             BackupTarget source,
             BackupManifest manifest,
             Device device,
             BackupListener listener,
-            boolean isAsItWas) {
-        this.isAsItWas = isAsItWas;
+            boolean skipLaterDeletions) {
+        this.skipLaterDeletions = skipLaterDeletions;
         this.source = source;
         this.manifest = manifest;
         this.store = manifest.store();
@@ -63,15 +63,15 @@ public final class Restore {
     }
 
     /**
-     * Opens a directory to restore into and takes it for this process.
+     * Opens and locks the directory to restore into.
      *
-     * @throws IOException if there is anything in it, or if another process has it
+     * @throws IOException if the directory is not empty, or is locked by another process
      */
     public static Device openEmpty(Path directory) throws IOException {
         if (Files.exists(directory)) {
             try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
                 for (Path entry : entries) {
-                    if (!NO_DATA.contains(String.valueOf(entry.getFileName()))) {
+                    if (!IGNORED_FILES.contains(String.valueOf(entry.getFileName()))) {
                         throw new IOException(
                                 directory
                                         + " is not empty: specify an empty or new directory, or"
@@ -92,43 +92,42 @@ public final class Restore {
     }
 
     /**
-     * Restores a backup.
+     * Restores a backup and applies the deletions found in later backups.
      *
-     * @param device empty, with its lock
-     * @return partitions that are out of service because the backup was made of a damaged store,
-     *     and why
-     * @throws IOException if the backup is not whole, naming all files that are missing or not as
-     *     noted; the device is then emptied again as far as possible
+     * @param device an empty, locked directory
+     * @return the reason for each partition that is offline because the backed-up store was corrupt
+     * @throws IOException listing all missing or corrupt files of the backup; the device is then
+     *     emptied again as far as possible
      */
     public static Map<Integer, String> restore(
             BackupTarget source, BackupManifest manifest, Device device, BackupListener listener)
             throws IOException {
-        return restore(source, manifest, device, listener, /* isAsItWas= */ false);
+        return restore(source, manifest, device, listener, /* skipLaterDeletions= */ false);
     }
 
     /**
-     * The same.
+     * Restores a backup, optionally without applying later deletions.
      *
-     * @param isAsItWas whether events come back that were erased or have expired after the backup,
-     *     as far as a later backup of the same history in the same place tells
+     * @param skipLaterDeletions true to also restore events that a later backup of the same history
+     *     in this target shows to be erased or expired
      */
     public static Map<Integer, String> restore(
             BackupTarget source,
             BackupManifest manifest,
             Device device,
             BackupListener listener,
-            boolean isAsItWas)
+            boolean skipLaterDeletions)
             throws IOException {
-        return new Restore(source, manifest, device, listener, isAsItWas).restore();
+        return new Restore(source, manifest, device, listener, skipLaterDeletions).restore();
     }
 
     private Map<Integer, String> restore() throws IOException {
         requireFiles();
-        requireRoom();
+        requireDiskSpace();
         try {
             copyAll();
-            if (!isAsItWas) {
-                eraseLater();
+            if (!skipLaterDeletions) {
+                applyLaterErasures();
             }
         } catch (IOException e) {
             removeAll(e);
@@ -139,7 +138,7 @@ public final class Restore {
             damages.putAll(finishBucket(bucketId));
         }
         if (store.features().contains(Features.EXPIRED)) {
-            noteTimeOfBackup();
+            recordTimeOfBackup();
         }
         if (expiries.isEmpty()) {
             store.write(device);
@@ -150,10 +149,10 @@ public final class Restore {
     }
 
     /**
-     * Lets the store count as off since the backup. Otherwise its rules by days, which may be
-     * outdated, would take the restored events at its first start.
+     * Records the store as stopped since the backup. Otherwise its time-based retention policies,
+     * which may be outdated, would delete the restored events at the first startup.
      */
-    private void noteTimeOfBackup() throws IOException {
+    private void recordTimeOfBackup() throws IOException {
         List<Integer> segments = new ArrayList<>(Collections.nCopies(store.bucketCount(), 0));
         for (SegmentCopy copy : manifest.segments()) {
             segments.set(copy.bucketId(), copy.segmentNumber() + 1);
@@ -162,12 +161,12 @@ public final class Restore {
     }
 
     private void finishWithExpiries() throws IOException {
-        UnfinishedStore unfinished = new UnfinishedStore(device);
+        UnfinishedStoreDevice unfinished = new UnfinishedStoreDevice(device);
         store.write(unfinished);
-        int given = expiries.applyTo(unfinished, store);
+        int written = expiries.applyTo(unfinished, store);
         unfinished.finish();
-        if (given > 0) {
-            listener.expired(given);
+        if (written > 0) {
+            listener.expired(written);
         }
     }
 
@@ -189,10 +188,10 @@ public final class Restore {
                                         copy.lengthBytes()));
             }
         }
-        requireNone(problems);
+        requireNoProblems(problems);
     }
 
-    private void requireNone(List<String> problems) throws IOException {
+    private void requireNoProblems(List<String> problems) throws IOException {
         if (!problems.isEmpty()) {
             throw new IOException(
                     "backup %s is incomplete; restore another backup:\n  %s"
@@ -200,7 +199,7 @@ public final class Restore {
         }
     }
 
-    private void requireRoom() throws IOException {
+    private void requireDiskSpace() throws IOException {
         long length = 0;
         for (SegmentCopy copy : manifest.segments()) {
             try (DeviceFile file = source.open(copy)) {
@@ -235,17 +234,17 @@ public final class Restore {
             }
             device.syncDirectory(segment.directory());
         }
-        requireNone(problems);
+        requireNoProblems(problems);
     }
 
-    /** Erases what was erased after the backup. */
-    private void eraseLater() throws IOException {
-        LaterErasures later = new LaterErasures(source, manifest, listener);
+    /** Applies the erasures that happened after the backup. */
+    private void applyLaterErasures() throws IOException {
+        LaterTombstoneScanner later = new LaterTombstoneScanner(source, manifest, listener);
         expiries = later.expiries();
         for (SegmentCopy copy : manifest.segments()) {
             long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
             if (later.applyTo(copy, device, nowNanos)) {
-                store = store.withAlso(Features.ERASURES); // the backup may be from before any
+                store = store.withAlso(Features.ERASURES); // the backup may predate all erasures
             }
         }
         if (later.count() > 0) {
@@ -271,7 +270,7 @@ public final class Restore {
                 if (i < copies.size() - 1) {
                     reindex.rebuild(copies.get(i).segmentNumber());
                 } else if (copies.get(i).damages().isEmpty()) {
-                    leaveRoom(copies.get(i)); // the open one: its index is made at start
+                    padOpenSegment(copies.get(i)); // the open segment is indexed at startup
                 }
                 listener.read(copies.get(i).lengthBytes());
             }
@@ -280,15 +279,15 @@ public final class Restore {
         }
     }
 
-    /** Adds room: an open segment that ends with an entry would be taken for a truncated one. */
-    private void leaveRoom(SegmentCopy copy) throws IOException {
+    /** Pads the open segment, which would look truncated if it ended exactly after an entry. */
+    private void padOpenSegment(SegmentCopy copy) throws IOException {
         try (DeviceFile file = device.open(segmentOf(copy).dataFile())) {
             file.setSize(copy.lengthBytes() + FrameEncoder.lengthOfEmpty());
             file.sync();
         }
     }
 
-    /** Empties the device, so that the same command can be given again. */
+    /** Deletes the restored files, so that the restore can be retried. */
     private void removeAll(IOException cause) {
         try {
             for (SegmentCopy copy : manifest.segments()) {

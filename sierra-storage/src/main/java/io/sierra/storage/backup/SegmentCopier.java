@@ -18,41 +18,38 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 
-/**
- * Copies the log of a segment from one device to another and looks at what arrived: its checksum,
- * and whether each frame in it verifies.
- */
+/** Copies a segment from one device to another, computes its checksum and verifies its frames. */
 public final class SegmentCopier {
     private static final int BLOCK_BYTES = 4_096;
     private static final int CHUNK_BYTES = 1 << 20;
 
-    /** More would only say that the file is in ruins. */
-    private static final int MAX_DAMAGES = 20;
+    /** Further corrupt ranges in one file would add no information. */
+    private static final int MAX_REPORTED_PROBLEMS = 20;
 
     private final LongConsumer bytesRead;
     private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
 
     /**
-     * A copier.
+     * Creates a copier.
      *
-     * @param bytesRead is told how much was read after each read, and may wait
+     * @param bytesRead called with the byte count after each read; may block to throttle the copy
      */
     public SegmentCopier(LongConsumer bytesRead) {
         this.bytesRead = bytesRead;
     }
 
     /**
-     * Result of a copy.
+     * The result of a copy.
      *
-     * @param problems places that could not be read, for people
+     * @param problems descriptions of the unreadable ranges
      */
     public record Copied(String sha256, List<String> problems) {}
 
     /**
-     * Copies the first bytes of a file into a new one, which is made durable but for its name.
-     * Blocks that cannot be read are left zero and reported.
+     * Copies the first {@code lengthBytes} of a file into a new file and syncs that file, but not
+     * its directory. Unreadable blocks are zero-filled and reported.
      *
-     * @throws IOException if there is no such file or the copy cannot be written
+     * @throws IOException if the source is missing or the copy cannot be written
      */
     public Copied copy(DeviceFile source, long lengthBytes, Device target, String path)
             throws IOException {
@@ -72,7 +69,7 @@ public final class SegmentCopier {
         return new Copied(sha.hex(), problems);
     }
 
-    /** The checksum of a file that is there already, as the disk has it. */
+    /** Computes the SHA-256 of an existing file's bytes on disk, without unpacking them. */
     String checksum(DeviceFile copy) throws IOException {
         DeviceFile file = copy.stored();
         Sha256 sha = new Sha256();
@@ -85,7 +82,7 @@ public final class SegmentCopier {
         return sha.hex();
     }
 
-    /** Fills the chunk; returns the problem if not all could be read. */
+    /** Fills the chunk; returns an error message if some bytes were unreadable. */
     private Optional<String> read(DeviceFile source, long offset, int length)
             throws UnreachableException {
         chunk.clear().limit(length);
@@ -95,12 +92,12 @@ public final class SegmentCopier {
                 return Optional.empty();
             }
         } catch (IOException _) {
-            // then the blocks that can be read
+            // Fall back to reading block by block.
         }
         return readBlocks(source, offset, length);
     }
 
-    /** Reads block by block, as some may be unreadable; returns the first problem. */
+    /** Reads block by block, zero-filling unreadable blocks; returns the first error message. */
     private Optional<String> readBlocks(DeviceFile source, long offset, int length)
             throws UnreachableException {
         String problem = "";
@@ -112,7 +109,7 @@ public final class SegmentCopier {
                     problem = source.name() + " has only " + source.size() + " bytes";
                 }
             } catch (UnreachableException e) {
-                throw e; // no block is bad
+                throw e; // an outage, not a bad block
             } catch (IOException e) {
                 block.clear();
                 problem = problem.isEmpty() ? String.valueOf(e.getMessage()) : problem;
@@ -124,10 +121,10 @@ public final class SegmentCopier {
     }
 
     /**
-     * Damages of a segment, or of a copy of it.
+     * Verifies the header and frames of a segment file, and describes any corruption.
      *
-     * @param name of the file that it is a copy of, for people
-     * @param lengthBytes exclusive end of the frames
+     * @param name the name of the original file, for messages
+     * @param lengthBytes the exclusive end offset of the frames
      */
     public static List<String> verify(
             Device device, String path, SegmentId segment, String name, long lengthBytes)
@@ -136,7 +133,7 @@ public final class SegmentCopier {
         checkHeader(device, path, segment, name).ifPresent(damages::add);
         FrameSearch search = new FrameSearch(segment, name, new FileWindow(open(device, path)));
         try (FrameWalk frames = FrameWalk.upTo(search, lengthBytes)) {
-            while (damages.size() < MAX_DAMAGES && frames.next()) {
+            while (damages.size() < MAX_REPORTED_PROBLEMS && frames.next()) {
                 DamagedRange damage = frames.damage();
                 if (damage != null) {
                     damages.add(damage.problem());
@@ -146,7 +143,7 @@ public final class SegmentCopier {
         return damages;
     }
 
-    /** Opens a segment that may be packed, and may not have its name yet. */
+    /** Opens a segment file that may be packed even though it has a temporary name. */
     private static DeviceFile open(Device device, String path) throws IOException {
         return PackedFile.of(device.openForReading(path));
     }

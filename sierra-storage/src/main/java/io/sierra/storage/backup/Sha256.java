@@ -6,7 +6,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** SHA-256 of bytes that come one after the other, as {@code sha256sum} prints it. */
+/** An incremental SHA-256 hasher with the output format of {@code sha256sum}. */
 final class Sha256 {
     private final MessageDigest digest = newDigest();
     private final ByteBuffer number =
@@ -18,17 +18,17 @@ final class Sha256 {
         return sha.hex();
     }
 
-    /** Adds what remains in {@code bytes}, and leaves its position where it is. */
+    /** Hashes the remaining bytes of the buffer without changing its position. */
     void add(ByteBuffer bytes) {
         digest.update(bytes.duplicate());
     }
 
-    /** Adds a number as 8 bytes. */
+    /** Hashes a number as 8 little-endian bytes. */
     void add(long value) {
         digest.update(number.clear().putLong(value).flip());
     }
 
-    /** The checksum in lower-case hexadecimal digits; starts anew. */
+    /** Returns the hash in lower-case hexadecimal and resets the hasher. */
     String hex() {
         return HexFormat.of().formatHex(digest.digest());
     }

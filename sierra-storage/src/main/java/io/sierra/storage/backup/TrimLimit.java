@@ -16,19 +16,19 @@ import org.jspecify.annotations.Nullable;
  * events that it kept and on the snapshots of its time, and the restored backup may lack both.
  *
  * @param beforeVersion trims that keep this version are safe
- * @param reason why a larger trim is not
+ * @param reason why a larger trim is unsafe
  */
 record TrimLimit(long beforeVersion, String reason) {
-    /** Stands for the kind of a snapshot without readable metadata, which covers nothing. */
+    /** The placeholder kind of a snapshot with unreadable metadata, which covers no events. */
     static final String UNKNOWN_KIND = "";
 
     /** A snapshot: its own version, and the last stream version that it covers. */
-    private record Covering(long version, long coveredVersion) {}
+    private record SnapshotCoverage(long version, long coveredVersion) {}
 
     /**
-     * Finds the limit of a stream.
+     * Computes the trim limit of a stream.
      *
-     * @param kinds of the stream's snapshots, in the restored backup and in later ones
+     * @param kinds the kinds of the stream's snapshots, in the restored backup and in later ones
      */
     static TrimLimit of(RestoredStream stream, Set<String> kinds, EventReader reader)
             throws IOException {
@@ -47,7 +47,7 @@ record TrimLimit(long beforeVersion, String reason) {
                             "the backup lacks a snapshot that covers the removed events");
         }
         if (SnapshotStreams.baseOf(stream.id()) != null) {
-            for (Covering best : bestByKind(stream, stream.id(), reader).values()) {
+            for (SnapshotCoverage best : bestByKind(stream, stream.id(), reader).values()) {
                 limit =
                         limit.atMost(
                                 best.version,
@@ -75,7 +75,8 @@ record TrimLimit(long beforeVersion, String reason) {
     /** Returns the last version that a snapshot of every kind covers, or -1. */
     private static long coveredVersion(RestoredStream stream, Set<String> kinds, EventReader reader)
             throws IOException {
-        Map<String, Covering> best = bestByKind(stream, SnapshotStreams.of(stream.id()), reader);
+        Map<String, SnapshotCoverage> best =
+                bestByKind(stream, SnapshotStreams.of(stream.id()), reader);
         return kinds.stream()
                 .filter(kind -> !kind.equals(UNKNOWN_KIND))
                 .map(best::get)
@@ -84,11 +85,13 @@ record TrimLimit(long beforeVersion, String reason) {
                 .orElse(-1);
     }
 
-    /** Returns the snapshot of each kind that covers most, which is usually the newest. */
-    private static Map<String, Covering> bestByKind(
+    /**
+     * Returns, for each kind, the snapshot with the highest covered version, usually the newest.
+     */
+    private static Map<String, SnapshotCoverage> bestByKind(
             RestoredStream stream, @Nullable StreamId snapshots, EventReader reader)
             throws IOException {
-        Map<String, Covering> best = new HashMap<>();
+        Map<String, SnapshotCoverage> best = new HashMap<>();
         scan(
                 stream,
                 snapshots,
@@ -97,7 +100,7 @@ record TrimLimit(long beforeVersion, String reason) {
                     if (header != null) {
                         best.merge(
                                 header.kind(),
-                                new Covering(version, header.coveredVersion()),
+                                new SnapshotCoverage(version, header.coveredVersion()),
                                 (older, newer) ->
                                         newer.coveredVersion < older.coveredVersion
                                                 ? older

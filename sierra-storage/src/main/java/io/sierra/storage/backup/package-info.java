@@ -1,6 +1,7 @@
 /**
- * Copies of a store: cuts in time that share segment files, and the restore of one. Only the log is
- * copied; indexes are made again from it.
+ * Incremental backup and restore. Backups in one target share segment files, and a restore rebuilds
+ * the indexes from the log. Start with {@link io.sierra.storage.backup.BackupTarget} for the
+ * layout, then {@code Backup}, {@code EventBackup} and {@code Restore}.
  */
 @NullMarked
 package io.sierra.storage.backup;

@@ -3,7 +3,7 @@ package io.sierra.server.cli.cluster;
 import io.sierra.server.cli.tool.ToolCommand;
 import picocli.CommandLine.Command;
 
-/** {@code sierradb cluster}: groups its subcommands and does nothing itself. */
+/** {@code sierradb cluster}: the parent of the cluster subcommands. */
 @Command(
         name = "cluster",
         description = "Manage a cluster.",

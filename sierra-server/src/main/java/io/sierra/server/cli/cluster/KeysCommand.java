@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code sierradb cluster keys}: makes the file by which the nodes of a cluster authenticate. */
+/** {@code sierradb cluster keys}: creates the key file with which nodes authenticate each other. */
 @Command(
         name = "keys",
         description = {

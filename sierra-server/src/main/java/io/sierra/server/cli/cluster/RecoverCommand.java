@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code sierradb cluster recover}: lets the last node of a cluster go on without the others. */
+/** {@code sierradb cluster recover}: lets one node continue alone after the quorum is lost. */
 @Command(
         name = "recover",
         description = {
@@ -47,14 +47,14 @@ public final class RecoverCommand extends StoreCommand {
     @Override
     public Integer call() throws IOException, SettingsException {
         Path directory = dataDirectory();
-        try (SingleNodeRecovery survivor = SingleNodeRecovery.open(directory)) {
-            report(survivor);
+        try (SingleNodeRecovery recovery = SingleNodeRecovery.open(directory)) {
+            report(recovery);
             if (!yes && !isConfirmed()) {
                 out().println("nothing was changed");
                 out().flush();
                 return 1;
             }
-            survivor.leaveCluster();
+            recovery.leaveCluster();
         }
         out().printf(
                         "recovered %s: start this node as before, and start the other nodes with"
@@ -64,10 +64,10 @@ public final class RecoverCommand extends StoreCommand {
         return 0;
     }
 
-    private void report(SingleNodeRecovery survivor) {
+    private void report(SingleNodeRecovery recovery) {
         PrintWriter out = out();
-        List<Partition> partitions = survivor.partitions();
-        out.printf("node %d has a complete copy of:%n", survivor.nodeIndex());
+        List<Partition> partitions = recovery.partitions();
+        out.printf("node %d has a complete copy of:%n", recovery.nodeIndex());
         for (Partition partition : partitions) {
             if (partition.events() > 0) {
                 out.printf(
@@ -83,11 +83,11 @@ public final class RecoverCommand extends StoreCommand {
         List<Integer> absent =
                 partitions.stream().filter(p -> !p.isHere()).map(Partition::id).toList();
         if (!absent.isEmpty()) {
-            out.println("this node has no data for partitions " + text(absent));
+            out.println("this node has no data for partitions " + join(absent));
         }
-        List<Integer> damaged = survivor.damagedPartitions();
-        if (!damaged.isEmpty()) {
-            out.println("offline partitions (run 'sierradb verify' for details): " + text(damaged));
+        List<Integer> offline = recovery.damagedPartitions();
+        if (!offline.isEmpty()) {
+            out.println("offline partitions (run 'sierradb verify' for details): " + join(offline));
         }
         out.println(
                 "Recovery permanently discards all later events that only the other nodes had, even"
@@ -95,7 +95,7 @@ public final class RecoverCommand extends StoreCommand {
         out.flush();
     }
 
-    private static String text(List<Integer> ids) {
+    private static String join(List<Integer> ids) {
         return ids.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 

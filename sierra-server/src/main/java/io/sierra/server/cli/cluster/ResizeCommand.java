@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code sierradb cluster resize}: adds or removes nodes while the others go on. */
+/** {@code sierradb cluster resize}: changes the number of nodes in a running cluster. */
 @Command(
         name = "resize",
         description = {
@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
             "  sierradb cluster status --watch"
         })
 final class ResizeCommand extends RemoteCommand {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @Parameters(paramLabel = "N", description = "New number of nodes, at least 2.")
     private int nodes;
@@ -46,12 +46,12 @@ final class ResizeCommand extends RemoteCommand {
     @Override
     public Integer call() {
         try {
-            ServerInfo.ask(server(), PATIENCE, "ERESIZE", "" + nodes);
+            ServerInfo.ask(server(), TIMEOUT, "ERESIZE", "" + nodes);
             Optional<ClusterStatus> status =
-                    ClusterInfo.parse(ServerInfo.section(server(), "cluster", PATIENCE));
+                    ClusterInfo.parse(ServerInfo.section(server(), "cluster", TIMEOUT));
             out().printf(
                             "resizing the cluster to %d nodes%s%n",
-                            nodes, status.map(this::whatIsNext).orElse(""));
+                            nodes, status.map(this::nextStep).orElse(""));
             out().flush();
             return 0;
         } catch (IOException e) {
@@ -62,7 +62,7 @@ final class ResizeCommand extends RemoteCommand {
         }
     }
 
-    /** Text of an error after its code. */
+    /** Returns the message for an error reply, without the error code. */
     private String reasonOf(String error) {
         return error.startsWith("ERR unknown command")
                 ? "the server at %s is too old to support this command: upgrade all nodes first"
@@ -70,21 +70,21 @@ final class ResizeCommand extends RemoteCommand {
                 : error.substring(error.indexOf(' ') + 1);
     }
 
-    private String whatIsNext(ClusterStatus status) {
+    private String nextStep(ClusterStatus status) {
         List<Integer> up = status.nodes().stream().filter(Member::isUp).map(Member::index).toList();
         List<Integer> missing =
                 IntStream.range(0, nodes).filter(node -> !up.contains(node)).boxed().toList();
         if (!missing.isEmpty()) {
-            return ": start node %s with --node-count %d".formatted(text(missing), nodes);
+            return ": start node %s with --node-count %d".formatted(join(missing), nodes);
         }
         List<Integer> leaving = up.stream().filter(node -> node >= nodes).toList();
         return leaving.isEmpty()
                 ? ""
                 : ": stop node %s when `sierradb cluster status` reports that it can be stopped"
-                        .formatted(text(leaving));
+                        .formatted(join(leaving));
     }
 
-    private static String text(Collection<Integer> indexes) {
+    private static String join(Collection<Integer> indexes) {
         return indexes.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 }

@@ -49,14 +49,14 @@ import picocli.CommandLine.Option;
             "  sierradb cluster status --address 10.0.0.1:9443 --tls --cacert ca.crt"
         })
 final class StatusCommand extends RemoteCommand {
-    private static final long PAUSE_MILLIS = 1_000;
-    private static final int USUAL_WAIT_SECONDS = 600;
+    private static final long POLL_MILLIS = 1_000;
+    private static final int DEFAULT_WAIT_SECONDS = 600;
     private static final int EXIT_UNKNOWN = 3;
 
-    /** Number of looks at a lag, which nodes update once a second. */
-    private static final int LOOKS = 5;
+    /** How often to recheck a lagging node; nodes update their lag once per second. */
+    private static final int MAX_LAG_RECHECKS = 5;
 
-    private static final long LOOK_MILLIS = 400;
+    private static final long LAG_RECHECK_MILLIS = 400;
 
     @Option(names = "--json", description = "Print the result as one JSON object.")
     private boolean json;
@@ -70,7 +70,7 @@ final class StatusCommand extends RemoteCommand {
             names = "--wait",
             arity = "0..1",
             paramLabel = "SECONDS",
-            fallbackValue = "" + USUAL_WAIT_SECONDS,
+            fallbackValue = "" + DEFAULT_WAIT_SECONDS,
             description =
                     "Wait at most SECONDS until it is safe to restart the next node. 0 checks once."
                             + " Without a value: ${FALLBACK-VALUE}.")
@@ -81,7 +81,7 @@ final class StatusCommand extends RemoteCommand {
         if (watch && json) {
             throw wrongUsage("--watch cannot be combined with --json");
         }
-        Inquiry inquiry = new Inquiry(server());
+        ClusterStatusClient client = new ClusterStatusClient(server());
         if (waitSeconds != null) {
             if (watch || json) {
                 throw wrongUsage("--wait cannot be combined with --watch or --json");
@@ -89,72 +89,74 @@ final class StatusCommand extends RemoteCommand {
             if (waitSeconds < 0) {
                 throw wrongUsage("--wait must be 0 seconds or more, not " + waitSeconds);
             }
-            int exitCode = await(inquiry, TimeUnit.SECONDS.toNanos(waitSeconds));
-            warnOfPasswords(inquiry);
+            int exitCode = awaitSafeRestart(client, TimeUnit.SECONDS.toNanos(waitSeconds));
+            printPasswordWarning(client);
             return exitCode;
         }
-        Optional<ClusterStatus> answer = ask(inquiry);
+        Optional<ClusterStatus> answer = query(client);
         if (answer.isEmpty()) {
-            out().println(json ? "{}" : alone());
+            out().println(json ? "{}" : standaloneMessage());
             out().flush();
-            // Programs recognize a single server by the empty JSON object.
+            // Scripts recognize a standalone server by the empty JSON object.
             PrintWriter warnings = json ? err() : out();
-            inquiry.clockJumps()
+            client.clockJumps()
                     .values()
                     .forEach(millis -> warnings.println(ClockWarning.of("this server", millis)));
             warnings.flush();
             return 0;
         }
         ClusterStatus status = answer.get();
-        List<ClusterStatus> answers = inquiry.withOthers(status);
+        List<ClusterStatus> statuses = client.queryAllNodes(status);
         if (json) {
-            printJson(answers, inquiry, nextRestart(inquiry, answers));
-            warnOfPasswords(inquiry);
+            printJson(statuses, client, nextRestart(client, statuses));
+            printPasswordWarning(client);
         } else {
-            print(inquiry, answers);
+            print(client, statuses);
         }
         out().flush();
-        return watch ? watch(inquiry, answers) : new ClusterHealth(status).isServing() ? 0 : 1;
+        return watch ? watch(client, statuses) : new ClusterHealth(status).isServing() ? 0 : 1;
     }
 
-    /** Warns on standard error, for the modes whose output programs read. */
-    private void warnOfPasswords(Inquiry inquiry) {
-        inquiry.passwordWarning().ifPresent(err()::println);
+    /** Warns on standard error, for modes in which scripts parse standard output. */
+    private void printPasswordWarning(ClusterStatusClient client) {
+        client.passwordWarning().ifPresent(err()::println);
         err().flush();
     }
 
-    private String alone() {
+    private String standaloneMessage() {
         return "the server at " + server() + " is not part of a cluster: node.count is 1";
     }
 
-    private void print(Inquiry inquiry, List<ClusterStatus> answers) throws InterruptedException {
-        SpareNodes spare = SpareNodes.of(answers.getFirst(), server());
+    private void print(ClusterStatusClient client, List<ClusterStatus> statuses)
+            throws InterruptedException {
+        UnusedNodeReport unusedNodes = UnusedNodeReport.of(statuses.getFirst(), server());
         long nowMillis = System.currentTimeMillis();
-        new StatusReport(answers.getFirst(), answers, spare, inquiry::contactOf, nowMillis)
+        new StatusReport(statuses.getFirst(), statuses, unusedNodes, client::contactOf, nowMillis)
                 .print(out());
-        inquiry.clockJumps()
+        client.clockJumps()
                 .forEach((node, millis) ->
                         out().printf("%n%s%n", ClockWarning.of("node " + node, millis)));
-        inquiry.passwordWarning().ifPresent(warning -> out().printf("%n%s%n", warning));
-        if (!inquiry.archives().isEmpty()) {
+        client.passwordWarning().ifPresent(warning -> out().printf("%n%s%n", warning));
+        if (!client.archives().isEmpty()) {
             out().println();
-            inquiry.archives()
+            client.archives()
                     .forEach((node, use) -> out().printf("node %d has %s%n", node, use.describe()));
         }
         out().flush();
-        out().printf("%n%s%n", nextRestart(inquiry, answers));
+        out().printf("%n%s%n", nextRestart(client, statuses));
     }
 
-    /** Repeats the report. While the node that it asks restarts, it asks others. */
-    private int watch(Inquiry inquiry, List<ClusterStatus> first) throws InterruptedException {
-        List<ClusterStatus> answers = first;
-        while (!isSettled(answers)) {
-            Thread.sleep(PAUSE_MILLIS);
-            Optional<ClusterStatus> status = inquiry.askAny(answers.getFirst());
+    /** Refreshes the report until the cluster settles, using other nodes while the seed is down. */
+    private int watch(ClusterStatusClient client, List<ClusterStatus> first)
+            throws InterruptedException {
+        List<ClusterStatus> statuses = first;
+        while (!isSettled(statuses)) {
+            Thread.sleep(POLL_MILLIS);
+            Optional<ClusterStatus> status = client.queryAnyNode(statuses.getFirst());
             beginScreen();
             if (status.isPresent()) {
-                answers = inquiry.withOthers(status.get());
-                print(inquiry, answers);
+                statuses = client.queryAllNodes(status.get());
+                print(client, statuses);
             } else {
                 out().println("no node responds");
             }
@@ -163,20 +165,21 @@ final class StatusCommand extends RemoteCommand {
         return 0;
     }
 
-    /** Whether all nodes see a settled cluster: some may not have the latest news yet. */
-    private static boolean isSettled(List<ClusterStatus> answers) {
-        return answers.stream().allMatch(answer -> new ClusterHealth(answer).isSettled());
+    /** Returns true if every node reports a settled cluster; some views may be out of date. */
+    private static boolean isSettled(List<ClusterStatus> statuses) {
+        return statuses.stream().allMatch(answer -> new ClusterHealth(answer).isSettled());
     }
 
-    /** Waits for the next restart and returns the exit code; prints each new obstacle. */
-    private int await(Inquiry inquiry, long nanos) throws InterruptedException {
+    /** Waits until a restart is safe, printing each change of state; returns the exit code. */
+    private int awaitSafeRestart(ClusterStatusClient client, long timeoutNanos)
+            throws InterruptedException {
         long start = System.nanoTime();
-        String said = "";
+        String lastPrinted = "";
         while (true) {
-            NextRestart next = nextRestart(inquiry);
-            if (!next.toString().equals(said)) {
-                said = next.toString();
-                out().println(said);
+            NextRestart next = nextRestart(client);
+            if (!next.toString().equals(lastPrinted)) {
+                lastPrinted = next.toString();
+                out().println(lastPrinted);
                 out().flush();
             }
             switch (next.answer()) {
@@ -190,22 +193,22 @@ final class StatusCommand extends RemoteCommand {
                     return EXIT_UNKNOWN;
                 }
                 case WAIT, LAGS -> {
-                    if (System.nanoTime() - start >= nanos) {
+                    if (System.nanoTime() - start >= timeoutNanos) {
                         return 1;
                     }
                 }
             }
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(POLL_MILLIS);
         }
     }
 
-    /** Asks for the next restart. The node that is asked may be the one that is restarting. */
-    private NextRestart nextRestart(Inquiry inquiry) throws InterruptedException {
+    /** Checks whether a restart is safe. The queried node may itself be restarting. */
+    private NextRestart nextRestart(ClusterStatusClient client) throws InterruptedException {
         try {
-            Optional<ClusterStatus> status = inquiry.ask();
+            Optional<ClusterStatus> status = client.query();
             return status.isPresent()
-                    ? nextRestart(inquiry, inquiry.withOthers(status.get()))
-                    : new NextRestart(NextRestart.Answer.INTERRUPTS, alone());
+                    ? nextRestart(client, client.queryAllNodes(status.get()))
+                    : new NextRestart(NextRestart.Answer.INTERRUPTS, standaloneMessage());
         } catch (RespValue.RefusedException e) {
             throw failure(e);
         } catch (IOException e) {
@@ -213,24 +216,28 @@ final class StatusCommand extends RemoteCommand {
         }
     }
 
-    /** Looks again if a node lags, since it may be about to catch up. */
-    private static NextRestart nextRestart(Inquiry inquiry, List<ClusterStatus> answers)
+    /**
+     * Checks whether a restart is safe, rechecking a lagging node that may be about to catch up.
+     */
+    private static NextRestart nextRestart(ClusterStatusClient client, List<ClusterStatus> statuses)
             throws InterruptedException {
-        NextRestart next = inquiry.nextRestart(answers, answers);
-        for (int look = 0; look < LOOKS && next.answer() == NextRestart.Answer.LAGS; look++) {
-            Thread.sleep(LOOK_MILLIS);
-            Optional<ClusterStatus> status = inquiry.askAny(answers.getFirst());
+        NextRestart next = client.nextRestart(statuses, statuses);
+        for (int attempt = 0;
+                attempt < MAX_LAG_RECHECKS && next.answer() == NextRestart.Answer.LAGS;
+                attempt++) {
+            Thread.sleep(LAG_RECHECK_MILLIS);
+            Optional<ClusterStatus> status = client.queryAnyNode(statuses.getFirst());
             if (status.isPresent()) {
-                List<ClusterStatus> now = inquiry.withOthers(status.get());
-                next = inquiry.nextRestart(answers, now);
+                List<ClusterStatus> now = client.queryAllNodes(status.get());
+                next = client.nextRestart(statuses, now);
             }
         }
         return next;
     }
 
-    private Optional<ClusterStatus> ask(Inquiry inquiry) {
+    private Optional<ClusterStatus> query(ClusterStatusClient client) {
         try {
-            return inquiry.ask();
+            return client.query();
         } catch (IOException e) {
             throw failure(e);
         }
@@ -240,25 +247,26 @@ final class StatusCommand extends RemoteCommand {
         return server().failure(e);
     }
 
-    private void printJson(List<ClusterStatus> answers, Inquiry inquiry, NextRestart next)
+    private void printJson(
+            List<ClusterStatus> statuses, ClusterStatusClient client, NextRestart next)
             throws JsonProcessingException {
         JsonMapper mapper = JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
-        ObjectNode report = mapper.valueToTree(answers.getFirst());
-        report.set("lagByNode", mapper.valueToTree(Lag.of(answers)));
-        report.remove("conflicts"); // conflicts of one node
+        ObjectNode report = mapper.valueToTree(statuses.getFirst());
+        report.set("lagByNode", mapper.valueToTree(Lag.of(statuses)));
+        report.remove("conflicts"); // covers only the queried node
         report.set(
                 "conflictsByNode",
                 mapper.valueToTree(
-                        answers.stream()
+                        statuses.stream()
                                 .collect(
                                         Collectors.toMap(
                                                 ClusterStatus::nodeIndex,
                                                 ClusterStatus::conflicts))));
-        if (!inquiry.archives().isEmpty()) {
-            report.set("archiveByNode", mapper.valueToTree(inquiry.archives()));
+        if (!client.archives().isEmpty()) {
+            report.set("archiveByNode", mapper.valueToTree(client.archives()));
         }
-        if (!inquiry.clockJumps().isEmpty()) {
-            report.set("clockJumpMillisByNode", mapper.valueToTree(inquiry.clockJumps()));
+        if (!client.clockJumps().isEmpty()) {
+            report.set("clockJumpMillisByNode", mapper.valueToTree(client.clockJumps()));
         }
         report.put("restart", next.answer().word());
         report.put("restartReason", next.reason());

@@ -19,40 +19,39 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Report on a cluster that fits one screen, whatever the number of partitions. */
+/** The text output of {@code cluster status}, which fits one screen for any partition count. */
 final class StatusReport {
-    /** Most partitions to list in a line. */
-    private static final int MOST_LISTED = 20;
+    private static final int MAX_LISTED_PARTITIONS = 20;
 
     private static final String ROW = "%4s %-5s %-20s %-21s %-21s %-10s %9s %5s %9s%n";
 
     private final ClusterStatus status;
     private final ClusterHealth health;
     private final Map<Integer, Long> lag;
-    private final Copying copying;
-    private final Collection<ClusterStatus> answers;
-    private final SpareNodes spare;
+    private final PartitionMoveProgress moveProgress;
+    private final Collection<ClusterStatus> statuses;
+    private final UnusedNodeReport unusedNodes;
     private final Function<Member, Contact> contacts;
     private final long nowMillis;
 
     /**
-     * Creates a report for a moment.
+     * Creates a report from the view of one node.
      *
-     * @param answers of all nodes that answered, this status among them
-     * @param contacts where the nodes were asked
+     * @param statuses the status of every node that responded, including {@code status}
+     * @param contacts returns the address at which a node was queried
      */
     StatusReport(
             ClusterStatus status,
-            Collection<ClusterStatus> answers,
-            SpareNodes spare,
+            Collection<ClusterStatus> statuses,
+            UnusedNodeReport unusedNodes,
             Function<Member, Contact> contacts,
             long nowMillis) {
         this.status = status;
         this.health = new ClusterHealth(status);
-        this.lag = Lag.of(answers);
-        this.copying = Copying.of(health.toMove(), answers);
-        this.answers = answers;
-        this.spare = spare;
+        this.lag = Lag.of(statuses);
+        this.moveProgress = PartitionMoveProgress.of(health.toMove(), statuses);
+        this.statuses = statuses;
+        this.unusedNodes = unusedNodes;
         this.contacts = contacts;
         this.nowMillis = nowMillis;
     }
@@ -78,7 +77,7 @@ final class StatusReport {
                 health.restless(nowMillis),
                 partition -> "%d (%d times)".formatted(partition.id(), partition.leaderChanges()),
                 out);
-        ConflictLines.print(answers, out);
+        ConflictPrinter.print(statuses, out);
         status.nodes().stream()
                 .filter(member -> !member.refusal().isEmpty())
                 .forEach(member ->
@@ -112,12 +111,12 @@ final class StatusReport {
             out.printf(
                     "%d partitions are moving to other nodes: %d of %d log entries copied%s%n",
                     moving,
-                    copying.copied(),
-                    copying.entries(),
-                    copying.unknown().isEmpty()
+                    moveProgress.copied(),
+                    moveProgress.entries(),
+                    moveProgress.unknown().isEmpty()
                             ? ""
                             : ", progress of node %s unknown"
-                                    .formatted(indexes(copying.unknown())));
+                                    .formatted(indexes(moveProgress.unknown())));
         }
         health.crowded()
                 .forEach(member ->
@@ -131,7 +130,7 @@ final class StatusReport {
         } else {
             out.printf("partition moves are waiting for node %s to join%n", indexes(awaited));
         }
-        spare.print(out);
+        unusedNodes.print(out);
     }
 
     private static void printCounts(Member member, PrintWriter out) {
@@ -179,18 +178,18 @@ final class StatusReport {
                 member.index(),
                 member.isUp() ? "up" : "down",
                 member.isUp() ? since : "-",
-                known(member.address()),
-                known(
+                orDash(member.address()),
+                orDash(
                         contact.address().isEmpty() && member.isUp()
                                 ? contact.obstacle()
                                 : contact.address()),
-                known(member.version()),
+                orDash(member.version()),
                 member.isUp() ? "%.1f".formatted(member.usableBytes() / 1e9) : "-",
                 health.ledBy(member.index()).size(),
                 missing == null ? "-" : missing);
     }
 
-    private static String known(String text) {
+    private static String orDash(String text) {
         return text.isEmpty() ? "-" : text;
     }
 
@@ -204,12 +203,12 @@ final class StatusReport {
             Function<Partition, String> name,
             PrintWriter out) {
         if (!partitions.isEmpty()) {
-            int more = partitions.size() - MOST_LISTED;
+            int more = partitions.size() - MAX_LISTED_PARTITIONS;
             out.printf(
                     "%n%s: partition %s%s%n",
                     problem,
                     partitions.stream()
-                            .limit(MOST_LISTED)
+                            .limit(MAX_LISTED_PARTITIONS)
                             .map(name)
                             .collect(Collectors.joining(", ")),
                     more > 0 ? " and " + more + " more" : "");

@@ -29,7 +29,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code sierradb backup}: copies a store while it is in use. */
+/**
+ * {@code sierradb backup}: backs up a store, which may be in use, from files or over the network.
+ */
 @Command(
         name = "backup",
         description = {
@@ -77,9 +79,9 @@ final class BackupCommand extends StoreCommand {
     @Option(
             names = "--bytes-per-second",
             paramLabel = "SIZE",
-            converter = SizeConverter.class,
+            converter = ByteSizeConverter.class,
             description = "Maximum read rate, for example 50MB. Default: unlimited.")
-    private long bytesPerSecond = Throttle.FULL_SPEED;
+    private long bytesPerSecond = ReadThrottle.UNLIMITED;
 
     @Option(
             names = "--address",
@@ -101,7 +103,7 @@ final class BackupCommand extends StoreCommand {
         if (keep != null && (list || keep < 1)) {
             throw wrongUsage("--keep must be at least 1 and cannot be combined with --list");
         }
-        if (address == null ? options.areUsed() : list || namesDataDirectory()) {
+        if (address == null ? options.areUsed() : list || hasDirOption()) {
             throw wrongUsage(
                     "--address cannot be combined with --dir or --list; --user and --tls require"
                             + " --address");
@@ -111,37 +113,37 @@ final class BackupCommand extends StoreCommand {
             return list(targetDirectory);
         }
         return address == null
-                ? makeOfFiles(targetDirectory)
-                : makeOfEvents(options.at(address), targetDirectory);
+                ? backUpFiles(targetDirectory)
+                : backUpEvents(options.at(address), targetDirectory);
     }
 
-    private int makeOfFiles(Path targetDirectory) throws IOException, SettingsException {
+    private int backUpFiles(Path targetDirectory) throws IOException, SettingsException {
         Path directory = dataDirectory();
         try (StoreFiles store = StoreFiles.open(directory)) {
-            BackupMethods.checkForFiles(targetDirectory, store);
-            return make(
+            BackupMethodValidator.checkForFiles(targetDirectory, store);
+            return runBackup(
                     targetDirectory,
                     store.meta().storeId(),
                     (backups, progress) ->
                             Backup.make(store, backups, progress, InstantSource.system()),
-                    () -> noteCompleted(directory));
+                    () -> recordBackupTime(directory));
         }
     }
 
-    /** Notes the backup for the server, which needs the right to write to the store. */
-    private static void noteCompleted(Path directory) {
+    /** Records the time of the backup for the server. Needs write permission on the store. */
+    private static void recordBackupTime(Path directory) {
         try {
             LastBackup.note(directory, Instant.now());
         } catch (IOException _) {
-            // The backup is valid without the note.
+            // The backup is valid even if its time is not recorded.
         }
     }
 
-    private int makeOfEvents(RemoteServer server, Path targetDirectory) throws IOException {
+    private int backUpEvents(RemoteServer server, Path targetDirectory) throws IOException {
         try (RemoteStore source = new RemoteStore(server)) {
             RemoteStore.Cut cut = source.cut();
-            BackupMethods.checkForEvents(targetDirectory, cut.store().storeId());
-            return make(
+            BackupMethodValidator.checkForEvents(targetDirectory, cut.store().storeId());
+            return runBackup(
                     targetDirectory,
                     cut.store().storeId(),
                     (backups, progress) ->
@@ -157,13 +159,14 @@ final class BackupCommand extends StoreCommand {
         }
     }
 
-    /** Makes a backup into a target that is open. */
-    private interface Maker {
-        Backup.Result make(BackupTarget backups, BackupProgress progress) throws IOException;
+    /** Writes one backup into an open target. */
+    private interface BackupAction {
+        Backup.Result run(BackupTarget backups, BackupProgress progress) throws IOException;
     }
 
-    /** Makes a backup, and calls {@code onCompleted} if nothing is missing in it. */
-    private int make(Path targetDirectory, UUID storeId, Maker maker, Runnable onCompleted)
+    /** Runs the backup, and calls {@code onCompleted} if it found no corruption. */
+    private int runBackup(
+            Path targetDirectory, UUID storeId, BackupAction action, Runnable onCompleted)
             throws IOException {
         PrintWriter out = out();
         PrintWriter err = err();
@@ -172,25 +175,25 @@ final class BackupCommand extends StoreCommand {
                     new BackupProgress(err, progress(Progress.Unit.BYTES), bytesPerSecond);
             Backup.Result result;
             try {
-                result = maker.make(backups, progress);
+                result = action.run(backups, progress);
             } catch (IOException | RuntimeException e) {
                 removeUnreferencedFiles(backups);
                 throw e;
             }
             double seconds = progress.end();
-            BackupManifest made = result.manifest();
+            BackupManifest manifest = result.manifest();
             out.printf(
                     "backup %s: %,d events in %,d segments, %,d bytes; %,d segments, %,d bytes"
                             + " copied in %.1f s%n",
-                    made.id(),
-                    made.events(),
-                    made.segments().size(),
-                    made.lengthBytes(),
+                    manifest.id(),
+                    manifest.events(),
+                    manifest.segments().size(),
+                    manifest.lengthBytes(),
                     result.copiedFiles(),
                     result.copiedBytes(),
                     seconds);
-            BackupProgress.noteInstant(made, out);
-            if (progress.damages() == 0 && made.damages().isEmpty()) {
+            BackupProgress.printConsistencyNote(manifest, out);
+            if (progress.corruptionCount() == 0 && manifest.damages().isEmpty()) {
                 out.flush();
                 OptionalInt kept = keep == null ? OptionalInt.empty() : OptionalInt.of(keep);
                 backups.prune(kept).forEach(id -> out.println("removed backup " + id));

@@ -7,19 +7,19 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Shows the progress of a backup or a restore, and limits its speed. */
+/** Shows the progress of a backup or restore and throttles its reads. */
 final class BackupProgress implements BackupListener {
     private final PrintWriter err;
     private final Progress progress;
-    private final Throttle throttle;
+    private final ReadThrottle throttle;
     private long plannedBytes;
     private long readBytes;
-    private long damages;
-    private final Lines applied = new Lines();
-    private final Lines skipped = new Lines();
+    private long corruptionCount;
+    private final TruncatedList applied = new TruncatedList();
+    private final TruncatedList skipped = new TruncatedList();
 
-    /** The first lines of a list that may be very long. */
-    private static final class Lines {
+    /** Counts lines but keeps only the first hundred for printing. */
+    private static final class TruncatedList {
         private static final int MAX_LINES = 100;
 
         private final List<String> first = new ArrayList<>();
@@ -43,14 +43,14 @@ final class BackupProgress implements BackupListener {
     }
 
     /**
-     * Prints damage to {@code err}.
+     * Creates a listener that reports corruption to {@code err}.
      *
-     * @param bytesPerSecond most bytes to read in a second, or {@link Throttle#FULL_SPEED}
+     * @param bytesPerSecond maximum read rate, or {@link ReadThrottle#UNLIMITED}
      */
     BackupProgress(PrintWriter err, Progress progress, long bytesPerSecond) {
         this.err = err;
         this.progress = progress;
-        this.throttle = new Throttle(bytesPerSecond);
+        this.throttle = new ReadThrottle(bytesPerSecond);
     }
 
     @Override
@@ -71,7 +71,7 @@ final class BackupProgress implements BackupListener {
 
     @Override
     public void damaged(String problem) {
-        damages++;
+        corruptionCount++;
         progress.clear();
         err.println("corrupt: " + problem);
         err.flush();
@@ -103,8 +103,10 @@ final class BackupProgress implements BackupListener {
         skipped.print("skipped deletions from later backups", out);
     }
 
-    /** Prints a note if a backup is not of one instant, which is normal on a busy server. */
-    static void noteInstant(BackupManifest manifest, PrintWriter out) {
+    /**
+     * Prints a note if the backup is not a point-in-time snapshot, as is usual on a busy server.
+     */
+    static void printConsistencyNote(BackupManifest manifest, PrintWriter out) {
         if (!manifest.isOfOneInstant()) {
             out.println(
                     "note: the backup is not a point-in-time snapshot across partitions: it may"
@@ -114,11 +116,11 @@ final class BackupProgress implements BackupListener {
         }
     }
 
-    long damages() {
-        return damages;
+    long corruptionCount() {
+        return corruptionCount;
     }
 
-    /** Removes the progress line, and returns the seconds since the start. */
+    /** Removes the progress bar and returns the elapsed seconds. */
     double end() {
         progress.clear();
         return progress.seconds();

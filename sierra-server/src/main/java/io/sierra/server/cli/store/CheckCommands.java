@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code sierradb verify} and {@code sierradb scrub}: look for damage, and change nothing. */
+/** {@code sierradb verify} and {@code sierradb scrub}: read-only checks for corruption. */
 final class CheckCommands {
-    static final int FINE = 0;
-    static final int DAMAGED = 1;
-    static final int COULD_NOT_RUN = 3;
+    static final int EXIT_CLEAN = 0;
+    static final int EXIT_CORRUPT = 1;
+    static final int EXIT_NOT_RUN = 3;
 
     private static final String NO_CORRUPTION = "0:No corruption was found.";
     private static final String CORRUPTION = "1:Corruption was found.";
@@ -25,7 +25,7 @@ final class CheckCommands {
 
     private CheckCommands() {}
 
-    /** Options and steps of both commands. */
+    /** The options and control flow that both commands share. */
     private abstract static class CheckCommand extends StoreCommand {
         @Option(names = "--json", description = "Print the result as one JSON object.")
         private boolean json;
@@ -65,7 +65,7 @@ final class CheckCommands {
             clearProgress();
             err().println("sierradb: " + reason);
             err().flush();
-            return COULD_NOT_RUN;
+            return EXIT_NOT_RUN;
         }
     }
 
@@ -79,8 +79,8 @@ final class CheckCommands {
             },
             exitCodeList = {NO_CORRUPTION, CORRUPTION, INVALID_USAGE, NOT_RUN},
             footer = {"  sierradb verify --dir /var/lib/sierradb", "  sierradb verify --json"})
-    static final class Verify extends CheckCommand {
-        Verify(Host host) {
+    static final class VerifyCommand extends CheckCommand {
+        VerifyCommand(Host host) {
             super(host);
         }
 
@@ -96,7 +96,7 @@ final class CheckCommands {
 
         @Override
         long bytesPerSecond() {
-            return Throttle.FULL_SPEED;
+            return ReadThrottle.UNLIMITED;
         }
     }
 
@@ -112,15 +112,15 @@ final class CheckCommands {
                 "  sierradb scrub --dir /var/lib/sierradb",
                 "  sierradb scrub --bytes-per-second 50MB"
             })
-    static final class Scrub extends CheckCommand {
+    static final class ScrubCommand extends CheckCommand {
         @Option(
                 names = "--bytes-per-second",
                 paramLabel = "SIZE",
-                converter = SizeConverter.class,
+                converter = ByteSizeConverter.class,
                 description = "Maximum read rate, for example 50MB. Default: unlimited.")
-        private long bytesPerSecond = Throttle.FULL_SPEED;
+        private long bytesPerSecond = ReadThrottle.UNLIMITED;
 
-        Scrub(Host host) {
+        ScrubCommand(Host host) {
             super(host);
         }
 

@@ -13,9 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Prints findings and progress of a check, for people or for programs. */
+/** Prints the findings and progress of a store check, as text or as JSON. */
 final class CheckReport implements CheckListener {
-    /** Most findings in a report; beyond that the number alone is enough. */
+    /** Findings beyond this limit are counted but not listed. */
     private static final int MAX_FINDINGS = 10_000;
 
     private static final ObjectMapper JSON =
@@ -27,16 +27,16 @@ final class CheckReport implements CheckListener {
     private final Progress progress;
     private final boolean json;
     private final long plannedBytes;
-    private final Throttle throttle;
+    private final ReadThrottle throttle;
     private final List<Finding> findings = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private long findingCount;
     private long readBytes;
 
     /**
-     * Prints findings to {@code out}.
+     * Creates a report that prints findings to {@code out}.
      *
-     * @param bytesPerSecond most bytes to read in a second, or {@link Throttle#FULL_SPEED}
+     * @param bytesPerSecond maximum read rate, or {@link ReadThrottle#UNLIMITED}
      */
     CheckReport(
             PrintWriter out,
@@ -48,7 +48,7 @@ final class CheckReport implements CheckListener {
         this.progress = progress;
         this.json = json;
         this.plannedBytes = plannedBytes;
-        this.throttle = new Throttle(bytesPerSecond);
+        this.throttle = new ReadThrottle(bytesPerSecond);
     }
 
     @Override
@@ -73,13 +73,13 @@ final class CheckReport implements CheckListener {
         findings.add(finding);
         if (!json) {
             progress.clear();
-            out.println(word(finding) + ": " + finding.problem());
+            out.println(label(finding) + ": " + finding.problem());
             finding.lostLines().forEach(lost -> out.println("  lost: " + lost));
             out.flush();
         }
     }
 
-    private static String word(Finding finding) {
+    private static String label(Finding finding) {
         return switch (finding.kind()) {
             case DATA -> "corrupt";
             case INDEX -> "index";
@@ -97,14 +97,14 @@ final class CheckReport implements CheckListener {
         }
     }
 
-    /** Ends the report and returns the exit code. */
+    /** Prints the summary and returns the exit code. */
     synchronized int end(CheckCounts counts) throws IOException {
         progress.clear();
         double seconds = progress.seconds();
         if (json) {
             out.println(
                     JSON.writeValueAsString(
-                            new Json(
+                            new JsonReport(
                                     findingCount == 0,
                                     findingCount,
                                     findings,
@@ -115,7 +115,7 @@ final class CheckReport implements CheckListener {
             out.println(summary(counts, seconds));
         }
         out.flush();
-        return findingCount == 0 ? CheckCommands.FINE : CheckCommands.DAMAGED;
+        return findingCount == 0 ? CheckCommands.EXIT_CLEAN : CheckCommands.EXIT_CORRUPT;
     }
 
     private String summary(CheckCounts counts, double seconds) {
@@ -139,7 +139,7 @@ final class CheckReport implements CheckListener {
                 seconds);
     }
 
-    private record Json(
+    private record JsonReport(
             boolean clean,
             long findingCount,
             List<Finding> findings,

@@ -111,12 +111,14 @@ final class DumpCommand extends StoreCommand {
         checkSelection();
         PrintWriter out = out();
         ReadProgress progress = new ReadProgress(progressBesideOutput(Progress.Unit.BYTES));
-        Dump dump = new Dump(printerTo(out), new Dump.Range(from, to), events, progress);
+        SegmentDumper dump =
+                new SegmentDumper(
+                        printerTo(out), new SegmentDumper.Range(from, to), events, progress);
         if (file != null) {
             dump.file(
                     inWorkingDirectory(file),
-                    namesDataDirectory() ? dataDirectory() : null,
-                    this::noteIsolatedFile);
+                    hasDirOption() ? dataDirectory() : null,
+                    this::warnAboutIsolatedFile);
         } else {
             try (StoreFiles store = openStore()) {
                 dumpStore(dump, store);
@@ -124,10 +126,10 @@ final class DumpCommand extends StoreCommand {
         }
         progress.end();
         out.flush();
-        return dump.foundDamage() ? 1 : 0;
+        return dump.foundCorruption() ? 1 : 0;
     }
 
-    private void noteIsolatedFile() {
+    private void warnAboutIsolatedFile() {
         PrintWriter err = err();
         err.println(
                 "note: the file is not in a store or backup target, so only its own tombstones"
@@ -159,11 +161,11 @@ final class DumpCommand extends StoreCommand {
         if (partitionKey != null && stream == null) {
             throw wrongUsage("--partition-key requires --stream");
         }
-        requireFrom("--from", from, 0);
-        requireFrom("--to", to, from);
+        requireAtLeast("--from", from, 0);
+        requireAtLeast("--to", to, from);
     }
 
-    private void dumpStore(Dump dump, StoreFiles store) throws IOException {
+    private void dumpStore(SegmentDumper dump, StoreFiles store) throws IOException {
         if (bucket != null) {
             requireBelow("--bucket", bucket, store.meta().bucketCount());
             dump.bucket(store, bucket, segment);
@@ -189,9 +191,9 @@ final class DumpCommand extends StoreCommand {
         }
     }
 
-    private void requireFrom(String option, long number, long least) {
-        if (number < least) {
-            throw wrongUsage("%s must be %d or more, not %d".formatted(option, least, number));
+    private void requireAtLeast(String option, long number, long min) {
+        if (number < min) {
+            throw wrongUsage("%s must be %d or more, not %d".formatted(option, min, number));
         }
     }
 

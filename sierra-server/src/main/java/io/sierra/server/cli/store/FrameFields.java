@@ -10,7 +10,7 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Converts parts of frames to the types in which they are printed. */
+/** Converts frame and event fields to printable types. */
 final class FrameFields {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
 
@@ -54,7 +54,7 @@ final class FrameFields {
         return bytes;
     }
 
-    /** Writes bytes as text if they are text, else as base64 in a field whose name says so. */
+    /** Writes valid UTF-8 as a string, and other bytes as base64 in {@code <field>_base64}. */
     static void writeData(JsonGenerator json, String field, byte[] bytes) throws IOException {
         Optional<String> text = JsonText.decode(bytes);
         if (text.isPresent()) {

@@ -4,21 +4,21 @@ import io.sierra.storage.check.Damage;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 
-/** Prints frames, events and damaged places of segment files. */
+/** An output format of {@code sierradb dump}. */
 interface FramePrinter {
 
     /** Prints a frame without its events. */
     void frame(String file, FrameReader frame) throws IOException;
 
-    /** Prints the event at which the frame stands. */
+    /** Prints the frame reader's current event. */
     void event(String file, FrameReader frame) throws IOException;
 
-    /** Prints a place whose bytes do not verify. */
+    /** Prints a corrupt byte range. */
     void damage(String file, Damage damage) throws IOException;
 
-    /** Prints the name of a file that should exist. */
+    /** Reports a missing segment file. */
     void missing(String file) throws IOException;
 
-    /** Prints where the log of a file ends, and whether bytes that are no frame follow. */
+    /** Prints the offset at which a segment's log ends, and whether a torn write follows. */
     void end(String file, long fileOffset, boolean tornTail) throws IOException;
 }

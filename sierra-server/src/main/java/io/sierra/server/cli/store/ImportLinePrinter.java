@@ -15,7 +15,7 @@ import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 
-/** Prints events in the format that {@code import} reads. The exit code reports damage. */
+/** Prints events in the input format of {@code import}. Only the exit code reports corruption. */
 final class ImportLinePrinter implements FramePrinter {
     private final PrintWriter out;
     private final JsonGenerator json;
@@ -24,8 +24,8 @@ final class ImportLinePrinter implements FramePrinter {
     /**
      * Creates a printer.
      *
-     * @param withVersions whether streams may have gaps: import has to know the versions that
-     *     orders name
+     * @param withVersions whether to print stream versions, which import needs to resolve
+     *     tombstones if streams may have gaps
      */
     ImportLinePrinter(PrintWriter out, boolean withVersions) throws IOException {
         this.withVersions = withVersions;

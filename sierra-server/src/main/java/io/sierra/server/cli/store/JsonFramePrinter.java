@@ -17,7 +17,7 @@ import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 
-/** Prints for programs: one JSON object per line, whose field {@code type} names its kind. */
+/** Prints one JSON object per line; the field {@code type} identifies the kind of object. */
 final class JsonFramePrinter implements FramePrinter {
     private final PrintWriter out;
     private final JsonGenerator json;

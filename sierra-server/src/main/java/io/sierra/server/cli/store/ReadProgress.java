@@ -3,7 +3,7 @@ package io.sierra.server.cli.store;
 import io.sierra.server.cli.tool.Progress;
 import java.util.function.LongConsumer;
 
-/** Shows how much of its input a command has read. Several threads may report to it. */
+/** A thread-safe progress bar for the number of bytes that a command has read. */
 final class ReadProgress implements LongConsumer {
     private final Progress progress;
     private long plannedBytes;
@@ -13,12 +13,11 @@ final class ReadProgress implements LongConsumer {
         this.progress = progress;
     }
 
-    /** Adds to the planned bytes, roughly. */
+    /** Increases the estimated total of bytes to read. */
     synchronized void plan(long lengthBytes) {
         plannedBytes += lengthBytes;
     }
 
-    /** Adds to the bytes that have been read. */
     @Override
     public synchronized void accept(long lengthBytes) {
         readBytes += lengthBytes;

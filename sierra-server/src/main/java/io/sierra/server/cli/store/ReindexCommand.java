@@ -45,8 +45,8 @@ final class ReindexCommand extends StoreCommand {
         super(host);
     }
 
-    /** Segments to index. */
-    private record Plan(Map<Integer, List<SegmentFile>> sealed) {
+    /** The sealed segments to reindex, by bucket. */
+    private record ReindexPlan(Map<Integer, List<SegmentFile>> sealed) {
         long lengthBytes() {
             return sealed.values().stream()
                     .flatMap(List::stream)
@@ -65,18 +65,18 @@ final class ReindexCommand extends StoreCommand {
         try (StoreFiles store = openStore()) {
             checkBuckets(store.meta().bucketCount());
             lock(store);
-            Plan plan = plan(store);
+            ReindexPlan plan = plan(store);
             Progress progress = progress(Progress.Unit.BYTES);
-            Map<Integer, String> damages = rebuild(store, plan, progress);
+            Map<Integer, String> offlineReasons = rebuild(store, plan, progress);
             progress.clear();
-            damages.forEach((partition, damage) ->
-                    err().printf("partition %d is offline: %s%n", partition, damage));
+            offlineReasons.forEach((partition, reason) ->
+                    err().printf("partition %d is offline: %s%n", partition, reason));
             err().flush();
             out.printf(
                     "rebuilt the indexes of %,d segments in %.1f s%n",
                     plan.segments(), progress.seconds());
             out.flush();
-            return damages.isEmpty() ? 0 : 1;
+            return offlineReasons.isEmpty() ? 0 : 1;
         }
     }
 
@@ -89,7 +89,7 @@ final class ReindexCommand extends StoreCommand {
         }
     }
 
-    private Plan plan(StoreFiles store) throws IOException {
+    private ReindexPlan plan(StoreFiles store) throws IOException {
         Map<Integer, List<SegmentFile>> sealed = new TreeMap<>();
         List<Integer> chosen =
                 buckets.isEmpty()
@@ -106,12 +106,12 @@ final class ReindexCommand extends StoreCommand {
             }
             sealed.put(bucketId, segments.stream().filter(s -> s.kind() == Kind.SEALED).toList());
         }
-        return new Plan(sealed);
+        return new ReindexPlan(sealed);
     }
 
-    private static Map<Integer, String> rebuild(StoreFiles store, Plan plan, Progress progress)
-            throws IOException {
-        Map<Integer, String> damages = new TreeMap<>();
+    private static Map<Integer, String> rebuild(
+            StoreFiles store, ReindexPlan plan, Progress progress) throws IOException {
+        Map<Integer, String> offlineReasons = new TreeMap<>();
         long done = 0;
         for (Map.Entry<Integer, List<SegmentFile>> bucket : plan.sealed().entrySet()) {
             try (Reindex reindex =
@@ -126,9 +126,9 @@ final class ReindexCommand extends StoreCommand {
                     progress.update(done, (double) done / plan.lengthBytes());
                 }
                 reindex.finish();
-                damages.putAll(reindex.damages());
+                offlineReasons.putAll(reindex.damages());
             }
         }
-        return damages;
+        return offlineReasons;
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code sierradb repair}: restores damaged parts of a store from its backups. */
+/** {@code sierradb repair}: restores the corrupt parts of a store from its backups. */
 @Command(
         name = "repair",
         description = {
@@ -91,9 +91,11 @@ final class RepairCommand extends StoreCommand {
             lines.forEach(out()::println);
             out().flush();
             ReadProgress progress = newProgress(RepairRun.plannedBytes(store, plan));
-            String side = RepairRun.carryOut(store, plan, Instant.now(), progress);
+            String savedFilesDirectory = RepairRun.carryOut(store, plan, Instant.now(), progress);
             progress.end();
-            out().println("the replaced files were saved in " + store.describe(side));
+            out().println(
+                            "the replaced files were saved in "
+                                    + store.describe(savedFilesDirectory));
             out().flush();
         }
         return verify(directory);
@@ -126,7 +128,7 @@ final class RepairCommand extends StoreCommand {
                             progress(Progress.Unit.BYTES),
                             false,
                             planned,
-                            Throttle.FULL_SPEED);
+                            ReadThrottle.UNLIMITED);
             return report.end(new StoreCheck(store, report).verify(StoreCheck.threads()));
         }
     }

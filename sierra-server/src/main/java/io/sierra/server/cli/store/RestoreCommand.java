@@ -53,7 +53,7 @@ final class RestoreCommand extends StoreCommand {
                     "Also restore events that were erased or expired after the backup. By default,"
                         + " the command applies the erasures and deletions from later backups in"
                         + " TARGET, except for trims that rely on newer events or snapshots.")
-    private boolean isAsItWas;
+    private boolean skipLaterDeletions;
 
     RestoreCommand(Host host) {
         super(host);
@@ -61,7 +61,7 @@ final class RestoreCommand extends StoreCommand {
 
     @Override
     public Integer call() throws IOException, SettingsException {
-        if (!namesDataDirectory()) {
+        if (!hasDirOption()) {
             throw wrongUsage("--dir is required: specify the directory to restore into");
         }
         PrintWriter out = out();
@@ -71,14 +71,15 @@ final class RestoreCommand extends StoreCommand {
             Path directory = dataDirectory();
             try (Device device = Restore.openEmpty(directory)) {
                 BackupProgress progress =
-                        new BackupProgress(err, progress(Progress.Unit.BYTES), Throttle.FULL_SPEED);
-                Map<Integer, String> damages =
-                        Restore.restore(backups, manifest, device, progress, isAsItWas);
+                        new BackupProgress(
+                                err, progress(Progress.Unit.BYTES), ReadThrottle.UNLIMITED);
+                Map<Integer, String> offlineReasons =
+                        Restore.restore(backups, manifest, device, progress, skipLaterDeletions);
                 double seconds = progress.end();
-                BackupProgress.noteInstant(manifest, out);
-                manifest.damages().forEach(damage -> err.println("corrupt: " + damage));
-                damages.forEach((partition, damage) ->
-                        err.printf("partition %d is offline: %s%n", partition, damage));
+                BackupProgress.printConsistencyNote(manifest, out);
+                manifest.damages().forEach(reason -> err.println("corrupt: " + reason));
+                offlineReasons.forEach((partition, reason) ->
+                        err.printf("partition %d is offline: %s%n", partition, reason));
                 err.flush();
                 progress.printDeletions(out);
                 out.printf(
@@ -89,7 +90,7 @@ final class RestoreCommand extends StoreCommand {
                         manifest.lengthBytes(),
                         seconds);
                 out.flush();
-                return damages.isEmpty() && manifest.damages().isEmpty() ? 0 : 1;
+                return offlineReasons.isEmpty() && manifest.damages().isEmpty() ? 0 : 1;
             }
         }
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command on the files of a store, which it finds as a server does. */
+/** Base class of the subcommands that work on a store's files, located as the server would. */
 public abstract class StoreCommand extends ToolCommand {
     private final Host host;
 
@@ -33,14 +33,14 @@ public abstract class StoreCommand extends ToolCommand {
         this.host = host;
     }
 
-    final boolean namesDataDirectory() {
+    final boolean hasDirOption() {
         return directory != null;
     }
 
     /**
-     * The data directory. Prints the warnings that the server would print.
+     * Returns the data directory, and prints any warnings about the settings.
      *
-     * @throws SettingsException if the settings are wrong
+     * @throws SettingsException if the settings are invalid
      */
     protected final Path dataDirectory() throws SettingsException {
         SettingsLoader.Loaded loaded =
@@ -51,17 +51,17 @@ public abstract class StoreCommand extends ToolCommand {
         return loaded.settings().directory();
     }
 
-    /** The files in {@link #dataDirectory}. */
+    /** Opens the store in {@link #dataDirectory}. */
     final StoreFiles openStore() throws IOException, SettingsException {
         return StoreFiles.open(dataDirectory());
     }
 
-    /** Resolves a path that the user gave. */
+    /** Resolves a path argument against the working directory. */
     final Path inWorkingDirectory(Path path) {
         return host.workingDirectory().resolve(path);
     }
 
-    /** Locks a store that is to be changed, so that no server opens it meanwhile. */
+    /** Locks a store before it is modified, so that no server can open it in the meantime. */
     static void lock(StoreFiles store) {
         try {
             store.lock();

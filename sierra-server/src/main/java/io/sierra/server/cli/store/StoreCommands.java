@@ -4,15 +4,15 @@ import io.sierra.server.cli.tool.ToolCommand;
 import io.sierra.server.config.Host;
 import java.util.List;
 
-/** The subcommands on the files of a store. */
+/** Factory for the subcommands that work on a store's files. */
 public final class StoreCommands {
     private StoreCommands() {}
 
-    /** Creates all of them, in the order of the help. */
+    /** Creates the subcommands in the order in which the help lists them. */
     public static List<ToolCommand> create(Host host) {
         return List.of(
-                new CheckCommands.Verify(host),
-                new CheckCommands.Scrub(host),
+                new CheckCommands.VerifyCommand(host),
+                new CheckCommands.ScrubCommand(host),
                 new BackupCommand(host),
                 new RestoreCommand(host),
                 new RepairCommand(host),

@@ -17,7 +17,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Prints for people: a line for each frame, and a few for each event. Long data is truncated. */
+/** Prints readable text: one line per frame and a few per event, with long data truncated. */
 final class TextFramePrinter implements FramePrinter {
     private static final int MAX_DATA_CHARACTERS = 200;
 
@@ -116,7 +116,7 @@ final class TextFramePrinter implements FramePrinter {
                 : text.substring(0, MAX_DATA_CHARACTERS) + "…";
     }
 
-    /** Returns text as it is if a terminal can show it; other bytes become base64. */
+    /** Returns the bytes as text if they are printable UTF-8, otherwise as base64. */
     private static String text(byte[] bytes) {
         return JsonText.decode(bytes)
                 .filter(text -> text.chars().noneMatch(Character::isISOControl))

@@ -1,4 +1,8 @@
-/** Subcommands on the files of a store: check, back up, repair, inspect. */
+/**
+ * The subcommands that check, back up, restore, repair and inspect the files of a store. They are
+ * thin front ends to the storage module. Start with {@link
+ * io.sierra.server.cli.store.StoreCommand}, their base class.
+ */
 @NullMarked
 package io.sierra.server.cli.store;
 

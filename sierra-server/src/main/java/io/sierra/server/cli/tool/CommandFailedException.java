@@ -1,15 +1,15 @@
 package io.sierra.server.cli.tool;
 
-/** A command cannot go on. The user sees only the message. Exit code 1. */
+/** Ends a command with exit code 1. The user sees the message but no stack trace. */
 public final class CommandFailedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Takes a message, which should say what to do if that is known. */
+    /** Creates an exception whose message should tell the user what to do, if possible. */
     public CommandFailedException(String message) {
         super(message);
     }
 
-    /** Takes a cause as well, which is never shown. */
+    /** Creates an exception with a cause, which is not shown to the user. */
     public CommandFailedException(String message, Throwable cause) {
         super(message, cause);
     }

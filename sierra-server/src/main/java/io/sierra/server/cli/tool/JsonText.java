@@ -11,9 +11,9 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/** Distinguishes JSON, other text, and bytes that are no text. */
+/** Helpers for writing arbitrary bytes into JSON, as embedded JSON, as a string or as binary. */
 public final class JsonText {
-    /** Factory without limits on the length of texts and numbers. */
+    /** A Jackson factory without limits on the length of strings and numbers. */
     public static final JsonFactory FACTORY =
             JsonFactory.builder()
                     .streamReadConstraints(
@@ -23,12 +23,12 @@ public final class JsonText {
                                     .build())
                     .build();
 
-    /** Deepest nesting of a text that {@link #standsForItself}; also Jackson's limit. */
+    /** Maximum nesting depth that {@link #standsForItself} accepts, which is Jackson's limit. */
     public static final int MAX_DEPTH = StreamReadConstraints.DEFAULT_MAX_DEPTH;
 
     private JsonText() {}
 
-    /** Decodes UTF-8; empty if the bytes are something else. */
+    /** Decodes UTF-8, or returns empty if the bytes are not valid UTF-8. */
     public static Optional<String> decode(byte[] bytes) {
         try {
             return Optional.of(
@@ -39,9 +39,9 @@ public final class JsonText {
     }
 
     /**
-     * Encodes a text in UTF-8.
+     * Encodes a string as UTF-8.
      *
-     * @throws CharacterCodingException if it has half a surrogate pair, which JSON can escape
+     * @throws CharacterCodingException if the string has an unpaired surrogate, as JSON allows
      */
     public static byte[] encode(String text) throws CharacterCodingException {
         ByteBuffer buffer = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
@@ -51,8 +51,9 @@ public final class JsonText {
     }
 
     /**
-     * Whether a text can be put into a line of JSON unchanged and read back letter by letter.
-     * Strings and null cannot: a JSON string stands for the text within, null for nothing.
+     * Returns true if the text is a JSON value that can be embedded verbatim in a line of JSON and
+     * read back unchanged. Strings and null do not qualify: an embedded string represents its
+     * contents, and null represents an absent value.
      */
     public static boolean standsForItself(String text) {
         if (text.indexOf('\n') >= 0

@@ -8,11 +8,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Shows the progress of a long command in one line that is redrawn. Without a terminal it prints
- * nothing: cron mails all output.
+ * A single-line progress bar for long-running commands. Prints nothing without a terminal, because
+ * cron mails all output.
  */
 public final class Progress {
-    private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long REDRAW_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final String CLEARED_LINE = "\r\033[K";
     private static final int BAR_WIDTH = 30;
 
@@ -38,13 +38,13 @@ public final class Progress {
     private final BooleanSupplier isTerminal;
     private final LongSupplier nanoClock;
     private final long startNanos;
-    private long shownNanos;
+    private long lastRedrawNanos;
     private boolean isDrawn;
 
     /**
-     * Shows progress on {@code out}.
+     * Creates a progress bar on {@code out}.
      *
-     * @param isTerminal whether a line can be redrawn there; called when there is one to draw
+     * @param isTerminal whether {@code out} is a terminal; evaluated only when a redraw is due
      */
     public Progress(
             PrintWriter out, Unit unit, BooleanSupplier isTerminal, LongSupplier nanoClock) {
@@ -53,17 +53,17 @@ public final class Progress {
         this.isTerminal = isTerminal;
         this.nanoClock = nanoClock;
         this.startNanos = nanoClock.getAsLong();
-        this.shownNanos = startNanos;
+        this.lastRedrawNanos = startNanos;
     }
 
-    /** Progress on the user's terminal, if there is one. */
+    /** Creates a progress bar that is drawn if standard error is a terminal. */
     public static Progress on(PrintWriter err, Unit unit) {
         return new Progress(err, unit, Terminal::isStandardError, System::nanoTime);
     }
 
     /**
-     * Progress of a command that prints all the time. If its output is on the terminal, that shows
-     * the progress, and nothing is drawn between its lines.
+     * Creates a progress bar for a command that prints continuously. The bar is hidden if standard
+     * output is a terminal too, since the output itself then shows the progress.
      */
     public static Progress besideOutput(PrintWriter err, Unit unit) {
         return new Progress(
@@ -74,14 +74,14 @@ public final class Progress {
     }
 
     /**
-     * Redraws the progress if it is time to.
+     * Redraws the progress bar, at most every 200 ms.
      *
-     * @param fraction 0 to 1, or NaN if it is not known
+     * @param fraction the completed share, from 0 to 1, or NaN if unknown
      */
     public void update(long count, double fraction) {
         long now = nanoClock.getAsLong();
-        if (now - shownNanos >= PERIOD_NANOS) {
-            shownNanos = now;
+        if (now - lastRedrawNanos >= REDRAW_INTERVAL_NANOS) {
+            lastRedrawNanos = now;
             if (isTerminal.getAsBoolean()) {
                 draw(count, fraction);
             }
@@ -97,7 +97,7 @@ public final class Progress {
         }
     }
 
-    /** Replaces the progress line by a text, if there was one. */
+    /** Replaces the progress bar with {@code text}; prints nothing if no bar is shown. */
     public void end(String text) {
         if (isDrawn) {
             clear();
@@ -106,7 +106,7 @@ public final class Progress {
         }
     }
 
-    /** Seconds since the start, never zero. */
+    /** Returns the elapsed seconds, always more than zero. */
     public double seconds() {
         return Math.max(1, nanoClock.getAsLong() - startNanos) / 1e9;
     }

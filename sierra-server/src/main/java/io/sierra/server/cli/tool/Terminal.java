@@ -6,15 +6,15 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Tells which outputs of this process are terminals. The JDK only tells whether input and output
- * both are, and progress is drawn on standard error.
+ * Detects whether standard output and standard error are terminals. The JDK only reports whether
+ * input and output both are, but the progress bar goes to standard error.
  */
 final class Terminal {
     private static final int STANDARD_OUTPUT = 1;
     private static final int STANDARD_ERROR = 2;
 
     /** The C function isatty(3); the lookup takes a tenth of a second. */
-    @SuppressWarnings("restricted") // the program's flags allow it
+    @SuppressWarnings("restricted") // the JVM flags enable native access
     private static final MethodHandle IS_TERMINAL =
             Linker.nativeLinker()
                     .downcallHandle(
@@ -27,7 +27,7 @@ final class Terminal {
         return isTerminal(STANDARD_OUTPUT);
     }
 
-    /** Whether a line can be redrawn on standard error. */
+    /** Returns true if standard error is a terminal that can redraw a line. */
     static boolean isStandardError() {
         return !"dumb".equals(System.getenv("TERM")) && isTerminal(STANDARD_ERROR);
     }

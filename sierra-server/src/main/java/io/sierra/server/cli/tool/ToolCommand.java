@@ -9,7 +9,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A subcommand: does one thing, prints the result and ends with an exit code. */
+/** Base class of the subcommands, which print a result and return an exit code. */
 @Command(
         mixinStandardHelpOptions = true,
         versionProvider = Version.class,
@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
         exitCodeListHeading = "%nExit codes:%n",
         footerHeading = "%nExamples:%n")
 public abstract class ToolCommand implements Callable<Integer> {
-    /** Moves the cursor to the upper left and clears the rest. */
+    /** Moves the cursor to the top left corner and clears the screen. */
     private static final String CLEAR_SCREEN = "\u001b[H\u001b[J";
 
     @Spec private @Nullable CommandSpec spec;
@@ -33,34 +33,34 @@ public abstract class ToolCommand implements Callable<Integer> {
         return commandLine().getErr();
     }
 
-    /** Shows the command's progress until it ends or fails. */
+    /** Creates a progress bar that {@link #clearProgress} removes if the command fails. */
     protected final Progress progress(Progress.Unit unit) {
-        return showing(Progress.on(err(), unit));
+        return register(Progress.on(err(), unit));
     }
 
-    /** Shows the progress of a command that prints all the time. */
+    /** Like {@link #progress(Progress.Unit)}, for a command that prints continuously. */
     protected final Progress progressBesideOutput(Progress.Unit unit) {
-        return showing(Progress.besideOutput(err(), unit));
+        return register(Progress.besideOutput(err(), unit));
     }
 
-    private Progress showing(Progress shown) {
-        progress = shown;
-        return shown;
+    private Progress register(Progress bar) {
+        progress = bar;
+        return bar;
     }
 
-    /** Removes the progress line, so that a failure has a line of its own. */
+    /** Removes the progress bar, so that an error message starts on an empty line. */
     public final void clearProgress() {
         if (progress != null) {
             progress.clear();
         }
     }
 
-    /** Begins a new screen for a repeated report; without a terminal the report goes on below. */
+    /** Clears the screen before a report is refreshed; without a terminal, prints a blank line. */
     protected final void beginScreen() {
         out().print(Terminal.isStandardOutput() ? CLEAR_SCREEN : System.lineSeparator());
     }
 
-    /** Exception that ends the command with exit code 2; the text names the argument. */
+    /** Returns a usage error (exit code 2), whose text should name the invalid argument. */
     protected final ParameterException wrongUsage(String text) {
         return new ParameterException(commandLine(), text);
     }

@@ -2,9 +2,9 @@ package io.sierra.server.cli.tool;
 
 import picocli.CommandLine.IVersionProvider;
 
-/** Prints the text of {@code --version}. */
+/** Provides the output of {@code --version}. */
 public final class Version implements IVersionProvider {
-    /** Version of SierraDB whose wire protocol this server speaks. */
+    /** The version of the Rust SierraDB whose wire protocol this server implements. */
     static final String WIRE = "0.3.1";
 
     @Override

@@ -1,6 +1,6 @@
 package io.sierra.server.cli.transfer;
 
-/** A line of a file is not a valid event. */
+/** Thrown if a line of an import file is not a valid event. */
 final class BadLineException extends Exception {
     private static final long serialVersionUID = 1L;
 

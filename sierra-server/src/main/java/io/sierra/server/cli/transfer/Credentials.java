@@ -4,34 +4,36 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Login of a command at a server. The password comes from the environment: everybody on the machine
- * can read arguments.
+ * The user name and password with which a command logs in. The password comes from the environment,
+ * because all users of a machine can see command-line arguments.
  *
- * @param user null: the default user
- * @param password null: no login
+ * @param user null for the default user
+ * @param password null to connect without logging in
  */
 public record Credentials(@Nullable String user, @Nullable String password) {
-    /** Variable of redis-cli. */
+    /** The environment variable with the password, the same as for redis-cli. */
     public static final String VARIABLE = "REDISCLI_AUTH";
 
-    /** Variable that exists in a container in which the server runs. */
-    private static final String SERVERS_VARIABLE = "SIERRA_ACCESS_PASSWORD";
+    /** The server's own password variable: the fallback inside the server's container. */
+    private static final String SERVER_PASSWORD_VARIABLE = "SIERRA_ACCESS_PASSWORD";
 
     static final Credentials NONE = new Credentials(null, null);
 
     /**
-     * Credentials of a user; null for the default one.
+     * Creates credentials with the password from the environment.
      *
-     * @param environment has the password
+     * @param user null for the default user
      */
     public static Credentials of(@Nullable String user, Map<String, String> environment) {
         String password = environment.get(VARIABLE);
         return new Credentials(
                 user,
-                password == null && user == null ? environment.get(SERVERS_VARIABLE) : password);
+                password == null && user == null
+                        ? environment.get(SERVER_PASSWORD_VARIABLE)
+                        : password);
     }
 
-    /** Arguments of the first HELLO. */
+    /** Returns the HELLO command that logs in with these credentials. */
     Object[] hello() {
         return password == null && user == null
                 ? new Object[] {"HELLO", "3"}
@@ -44,7 +46,7 @@ public record Credentials(@Nullable String user, @Nullable String password) {
                 };
     }
 
-    /** Omits the password. */
+    /** Returns the user name only, never the password. */
     @Override
     public String toString() {
         return user == null ? "default" : user;

@@ -10,25 +10,25 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a file line by line, packed by gzip or not. */
+/** Reads an import file line by line, decompressing gzip if necessary. */
 final class EventFile implements AutoCloseable {
     /**
-     * Longest line: two fifths of the memory, because its content is there too, in characters and
-     * in bytes. With the usual heap that is a payload of 32 MiB with every byte escaped.
+     * A line may take two fifths of the heap, because its contents are also held as characters and
+     * as bytes. With the default heap this fits a 32 MiB payload with every byte escaped.
      */
     private static final int MAX_LINE_BYTES =
             (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 5 * 2);
 
-    private static final Pattern PACKED = Pattern.compile("\\.gz$", Pattern.CASE_INSENSITIVE);
+    private static final Pattern GZIP_SUFFIX = Pattern.compile("\\.gz$", Pattern.CASE_INSENSITIVE);
 
     private final String name;
     private final @Nullable String source;
-    private final Counting counting;
+    private final CountingInputStream counting;
     private final InputStream text;
-    private final Lines lines;
+    private final LineReader lines;
     private final long lengthBytes;
 
-    record Place(String file, long lineNumber) {
+    record LineLocation(String file, long lineNumber) {
         @Override
         public String toString() {
             return file + ", line " + lineNumber;
@@ -40,18 +40,18 @@ final class EventFile implements AutoCloseable {
         this.name = name;
         this.source = source;
         this.lengthBytes = lengthBytes;
-        counting = new Counting(raw);
-        text = unpacked(new BufferedInputStream(counting));
-        lines = new Lines(text, MAX_LINE_BYTES);
+        counting = new CountingInputStream(raw);
+        text = decompressed(new BufferedInputStream(counting));
+        lines = new LineReader(text, MAX_LINE_BYTES);
     }
 
     /**
      * Opens a file.
      *
-     * @throws CommandFailedException if it is of another format, which is named
+     * @throws CommandFailedException if the file has a known but unsupported format
      */
     static EventFile open(Path file) throws IOException {
-        return checked(
+        return validateFormat(
                 new EventFile(
                         file.toString(),
                         sourceOf(file),
@@ -59,28 +59,28 @@ final class EventFile implements AutoCloseable {
                         Files.size(file)));
     }
 
-    /** Reads a stream whose length is not known. */
+    /** Wraps an input stream of unknown length. */
     static EventFile of(String name, InputStream in) throws IOException {
-        return checked(new EventFile(name, /* source= */ null, in, -1));
+        return validateFormat(new EventFile(name, /* source= */ null, in, -1));
     }
 
-    /** Name that identifies the lines; none for a pipe such as /dev/fd/63, which changes. */
+    /** Returns the source name for derived ids, or null for a pipe such as /dev/fd/63. */
     private static @Nullable String sourceOf(Path file) {
         return Files.isRegularFile(file)
-                ? PACKED.matcher(String.valueOf(file.getFileName())).replaceFirst("")
+                ? GZIP_SUFFIX.matcher(String.valueOf(file.getFileName())).replaceFirst("")
                 : null;
     }
 
-    private static InputStream unpacked(BufferedInputStream in) throws IOException {
+    private static InputStream decompressed(BufferedInputStream in) throws IOException {
         in.mark(2);
-        boolean isPacked = (in.read() | in.read() << Byte.SIZE) == GzipStream.MAGIC;
+        boolean isGzip = (in.read() | in.read() << Byte.SIZE) == StrictGzipInputStream.MAGIC;
         in.reset();
-        return isPacked ? new GzipStream(in) : in;
+        return isGzip ? new StrictGzipInputStream(in) : in;
     }
 
-    private static EventFile checked(EventFile file) throws IOException {
+    private static EventFile validateFormat(EventFile file) throws IOException {
         try {
-            ForeignFormat.of(file.head())
+            UnsupportedFormat.of(file.head())
                     .ifPresent(format -> {
                         throw new CommandFailedException(file.name + " " + format.problem());
                     });
@@ -93,19 +93,19 @@ final class EventFile implements AutoCloseable {
 
     private byte[] head() throws IOException {
         try {
-            return lines.peek(ForeignFormat.HEAD_BYTES);
+            return lines.peek(UnsupportedFormat.HEAD_BYTES);
         } catch (IOException e) {
             throw unreadable(e);
         }
     }
 
     /**
-     * The next line without its end, or null after the last one.
+     * Returns the next line without its terminator, or null at the end of the file.
      *
-     * @throws IOException if the file cannot be read or unpacked; says where
-     * @throws BadLineException if the line is too long; the next call gives the one after it
+     * @throws IOException if the file cannot be read or decompressed; the message names the line
+     * @throws BadLineException if the line is too long; the next call skips to the following line
      */
-    @Nullable ByteBlocks readLine() throws IOException, BadLineException {
+    @Nullable ChunkedBuffer readLine() throws IOException, BadLineException {
         try {
             return lines.next();
         } catch (IOException e) {
@@ -120,17 +120,17 @@ final class EventFile implements AutoCloseable {
                 cause);
     }
 
-    /** The file's name without its folder and {@code .gz}; null if it is not known. */
+    /** Returns the file name without directory and {@code .gz}, or null if it is unknown. */
     @Nullable String source() {
         return source;
     }
 
-    /** Position of the last line that was read. */
-    Place place() {
-        return new Place(name, lines.lineNumber());
+    /** Returns the location of the last line that was read. */
+    LineLocation location() {
+        return new LineLocation(name, lines.lineNumber());
     }
 
-    /** Part of the file that was read, 0 to 1; NaN if its length is unknown. */
+    /** Returns the fraction of the file read so far, or NaN if the length is unknown. */
     double fractionRead() {
         return lengthBytes <= 0 ? Double.NaN : (double) counting.count / lengthBytes;
     }
@@ -140,10 +140,10 @@ final class EventFile implements AutoCloseable {
         text.close();
     }
 
-    private static final class Counting extends FilterInputStream {
+    private static final class CountingInputStream extends FilterInputStream {
         private long count;
 
-        Counting(InputStream in) {
+        CountingInputStream(InputStream in) {
             super(in);
         }
 

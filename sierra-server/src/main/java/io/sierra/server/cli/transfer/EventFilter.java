@@ -7,7 +7,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Selects the events that an export writes: those that match all given options. */
+/** The filter options of {@code export}. An event is exported if it matches all of them. */
 final class EventFilter {
     @Option(
             names = "--prefix",
@@ -24,7 +24,7 @@ final class EventFilter {
     @Option(
             names = "--from-time",
             paramLabel = "TIME",
-            converter = Timestamps.Converter.class,
+            converter = TimestampParser.Converter.class,
             description =
                     "Export only events at or after TIME. Write TIME as 2024-05-06,"
                             + " 2024-05-06T07:08:09Z, 2024-05-06T09:08+02:00 or Unix milliseconds.")
@@ -33,7 +33,7 @@ final class EventFilter {
     @Option(
             names = "--to-time",
             paramLabel = "TIME",
-            converter = Timestamps.Converter.class,
+            converter = TimestampParser.Converter.class,
             description = "Export only events before TIME.")
     private long endMillis = Long.MAX_VALUE;
 
@@ -42,39 +42,41 @@ final class EventFilter {
             description = "Also export the system stream $users, which contains the user accounts.")
     private boolean withUsers;
 
-    private long ofUsers;
-    private boolean namesStream;
+    private long skippedUserEvents;
+    private boolean hasStreamOption;
 
-    /** Notes that the export is of one stream, which may be that of groups of workers. */
+    /**
+     * Records that {@code --stream} was given, which allows exporting a consumer group's stream.
+     */
     void onNamedStream() {
-        namesStream = true;
+        hasStreamOption = true;
     }
 
-    /** Whether the given range of times is empty. */
+    /** Returns true if {@code --from-time} is not before {@code --to-time}. */
     boolean isEmptyRange() {
         return firstMillis >= endMillis;
     }
 
-    /** Whether to write an event from the server. */
+    /** Returns true if the event should be exported. */
     boolean matches(RespValue.Dictionary event) throws IOException {
         long timestampMillis = event.number("timestamp");
-        boolean isChosen =
+        boolean isMatch =
                 firstMillis <= timestampMillis
                         && timestampMillis < endMillis
                         && (name == null || name.equals(event.text("event_name")))
                         && event.text("stream_id").startsWith(prefix)
-                        && (namesStream
+                        && (hasStreamOption
                                 || prefix.startsWith(PendingStreams.PREFIX)
                                 || !event.text("stream_id").startsWith(PendingStreams.PREFIX));
-        if (isChosen && !withUsers && Access.isStreamOfUsers(event.bytes("stream_id"))) {
-            ofUsers++;
+        if (isMatch && !withUsers && Access.isStreamOfUsers(event.bytes("stream_id"))) {
+            skippedUserEvents++;
             return false;
         }
-        return isChosen;
+        return isMatch;
     }
 
-    /** Number of events that were left out only because they are of users. */
-    long ofUsers() {
-        return ofUsers;
+    /** Returns the number of matching {@code $users} events that were omitted. */
+    long skippedUserEvents() {
+        return skippedUserEvents;
     }
 }

@@ -5,16 +5,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event in a file of JSON lines.
+ * One event in a JSON Lines file.
  *
- * @param partitionKey null for the stream's own
- * @param eventId null if the file names none
- * @param timestampMillis since the Unix epoch; null to let the server decide
- * @param payload as stored, may be empty
- * @param metadata as stored, may be empty
- * @param streamVersion before the export; -1 if the line does not tell
- * @param partitionId where it was before the export; -1 if the line does not tell
- * @param partitionSequence 0 if the line does not tell
+ * @param partitionKey null for the stream's default key
+ * @param eventId null if the line has no id
+ * @param timestampMillis Unix time, or null to let the server assign it
+ * @param payload the bytes to store, possibly empty
+ * @param metadata the bytes to store, possibly empty
+ * @param streamVersion the version in the source store, or -1 if absent
+ * @param partitionId the partition in the source store, or -1 if absent
+ * @param partitionSequence the sequence in the source store, or 0 if absent
  */
 record EventLine(
         String stream,
@@ -27,22 +27,21 @@ record EventLine(
         long streamVersion,
         int partitionId,
         long partitionSequence) {
-    /** Whether its contents were erased before the export. */
+    /** Returns true if the event was erased before the export. */
     boolean isErased() {
         return name.equals(Erasure.ERASED_NAME);
     }
 
-    /** Whether the line names a version, and the event has another one here. */
+    /** Returns true if the line has a stream version and {@code version} differs from it. */
     boolean isRenumberedAs(long version) {
         return streamVersion >= 0 && version >= 0 && version != streamVersion;
     }
 
-    /** Returns the line that an export has for this event once it is erased. */
+    /** Returns this event as an export would write it after erasure. */
     EventLine erased() {
         return with(Erasure.ERASED_NAME, new byte[0], new byte[0]);
     }
 
-    /** Returns the same event with other metadata. */
     EventLine withMetadata(byte[] newMetadata) {
         return with(name, payload, newMetadata);
     }
@@ -61,7 +60,6 @@ record EventLine(
                 partitionSequence);
     }
 
-    /** Returns the same event with another id and key. */
     EventLine with(@Nullable UUID newEventId, @Nullable UUID newPartitionKey) {
         return new EventLine(
                 stream,
@@ -76,7 +74,7 @@ record EventLine(
                 partitionSequence);
     }
 
-    /** Returns a new event of the same stream and name. */
+    /** Returns a new event with this stream and name, but without id, timestamp or version. */
     EventLine withContents(byte[] newPayload, byte[] newMetadata) {
         return new EventLine(
                 stream,

@@ -24,19 +24,21 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses one line of JSON. {@code payload} and {@code metadata} are stored exactly as they stand in
- * the line, whatever JSON they are. However, a string is stored as the text within, and null as
- * nothing. Other bytes come as {@code payload_base64} and {@code metadata_base64}.
+ * Parses one line of JSON into an event.
+ *
+ * <p>The JSON text of {@code payload} and {@code metadata} is stored verbatim, except that a string
+ * is stored as its contents and null as no bytes. Binary data uses {@code payload_base64} and
+ * {@code metadata_base64}.
  */
 final class EventLineReader {
-    /** Field with the former name of an erased event. */
+    /** The field that holds the original name of an erased event. */
     static final String ERASED = "erased";
 
-    /** Fields that an export adds for people; the server determines them anew. */
-    private static final Set<String> OF_EXPORT =
+    /** Informational fields that export writes; the target server assigns its own values. */
+    private static final Set<String> EXPORT_FIELDS =
             Set.of("stream_version", "partition_id", "partition_sequence", ERASED);
 
-    /** Longest string: a quarter of the memory, as characters of two bytes before it is encoded. */
+    /** A string may take a quarter of the heap, at two bytes per character before encoding. */
     private static final int MAX_STRING_LENGTH =
             (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 8);
 
@@ -45,7 +47,8 @@ final class EventLineReader {
                     .disable(JsonFactory.Feature.CHARSET_DETECTION) // lines are UTF-8
                     .streamReadConstraints(
                             StreamReadConstraints.builder()
-                                    .maxNestingDepth(JsonText.MAX_DEPTH + 1) // plus the line's own
+                                    .maxNestingDepth(
+                                            JsonText.MAX_DEPTH + 1) // +1 for the line itself
                                     .maxStringLength(MAX_STRING_LENGTH)
                                     .maxNumberLength(Integer.MAX_VALUE)
                                     .maxNameLength(Integer.MAX_VALUE)
@@ -57,9 +60,9 @@ final class EventLineReader {
                     Base64Variant.PaddingReadBehaviour.PADDING_ALLOWED);
 
     private static final int MAX_NAME_BYTES = 255;
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] NO_BYTES = new byte[0];
 
-    private final ByteBlocks line;
+    private final ChunkedBuffer line;
     private final JsonParser parser;
     private final @Nullable TimestampUnit timestampUnit;
     private final Set<String> seen = new HashSet<>();
@@ -69,27 +72,27 @@ final class EventLineReader {
     private @Nullable UUID eventId;
     private @Nullable UUID partitionKey;
     private @Nullable String timestamp;
-    private byte[] payload = NOTHING;
-    private byte[] metadata = NOTHING;
+    private byte[] payload = NO_BYTES;
+    private byte[] metadata = NO_BYTES;
     private long streamVersion = -1;
     private long partitionId = -1;
     private long partitionSequence;
 
     private EventLineReader(
-            ByteBlocks line, JsonParser parser, @Nullable TimestampUnit timestampUnit) {
+            ChunkedBuffer line, JsonParser parser, @Nullable TimestampUnit timestampUnit) {
         this.line = line;
         this.parser = parser;
         this.timestampUnit = timestampUnit;
     }
 
     /**
-     * Reads the event in a line.
+     * Parses the event in a line.
      *
-     * @param timestampUnit of timestamps that are numbers; null if not given: then they are
-     *     milliseconds, unless that is implausible
-     * @throws BadLineException with the reason if there is no event
+     * @param timestampUnit the unit of numeric timestamps, or null to assume milliseconds and
+     *     reject implausible values
+     * @throws BadLineException if the line is not a valid event
      */
-    static EventLine read(ByteBlocks line, @Nullable TimestampUnit timestampUnit)
+    static EventLine read(ChunkedBuffer line, @Nullable TimestampUnit timestampUnit)
             throws BadLineException {
         if (!line.isUtf8()) {
             throw new BadLineException("the line is not UTF-8");
@@ -106,7 +109,7 @@ final class EventLineReader {
             throw new BadLineException(
                     "not JSON: %s, column %d"
                             .formatted(
-                                    JsonProblem.of(e),
+                                    JsonErrorFormatter.of(e),
                                     line.countCharacters(e.getLocation().getColumnNr())),
                     e);
         } catch (CharacterCodingException e) {
@@ -155,11 +158,11 @@ final class EventLineReader {
             case "metadata" -> metadata = data(field);
             case "payload_base64" -> payload = base64(field);
             case "metadata_base64" -> metadata = base64(field);
-            case "stream_version" -> streamVersion = place(streamVersion);
-            case "partition_id" -> partitionId = place(partitionId);
-            case "partition_sequence" -> partitionSequence = place(partitionSequence);
+            case "stream_version" -> streamVersion = readPosition(streamVersion);
+            case "partition_id" -> partitionId = readPosition(partitionId);
+            case "partition_sequence" -> partitionSequence = readPosition(partitionSequence);
             default -> {
-                if (!OF_EXPORT.contains(field)) {
+                if (!EXPORT_FIELDS.contains(field)) {
                     throw new BadLineException(
                             "unknown field %s; the valid fields are stream, name, timestamp, payload, metadata,"
                                             .formatted(field)
@@ -194,13 +197,13 @@ final class EventLineReader {
                 partitionSequence);
     }
 
-    /** Reads a number of an export; whatever else people write there says nothing. */
-    private long place(long otherwise) throws IOException {
+    /** Reads a position field written by export; any value but an integer is ignored. */
+    private long readPosition(long fallback) throws IOException {
         boolean isNumber =
                 parser.hasToken(JsonToken.VALUE_NUMBER_INT)
                         && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER;
         parser.skipChildren();
-        return isNumber ? parser.getLongValue() : otherwise;
+        return isNumber ? parser.getLongValue() : fallback;
     }
 
     private String string(String field) throws IOException, BadLineException {
@@ -219,7 +222,7 @@ final class EventLineReader {
                 return uuid;
             }
         } catch (IllegalArgumentException _) {
-            // The exception below covers this too.
+            // Fall through to the error below.
         }
         throw new BadLineException(field + " must be a UUID, not " + text);
     }
@@ -235,14 +238,15 @@ final class EventLineReader {
         if (timestamp == null) {
             return null;
         }
-        boolean isExported = seen.stream().anyMatch(OF_EXPORT::contains);
+        boolean isExported = seen.stream().anyMatch(EXPORT_FIELDS::contains);
         TimestampUnit unit = isExported ? TimestampUnit.MILLISECONDS : timestampUnit;
-        String doubt = unit == null ? Timestamps.doubtAbout(timestamp) : null;
-        if (doubt != null) {
-            throw new BadLineException("timestamp " + doubt + Timestamps.UNITS);
+        String unitProblem = unit == null ? TimestampParser.unitProblemOf(timestamp) : null;
+        if (unitProblem != null) {
+            throw new BadLineException("timestamp " + unitProblem + TimestampParser.UNIT_HINT);
         }
         try {
-            return Timestamps.parse(timestamp, unit == null ? TimestampUnit.MILLISECONDS : unit);
+            return TimestampParser.parse(
+                    timestamp, unit == null ? TimestampUnit.MILLISECONDS : unit);
         } catch (IllegalArgumentException e) {
             throw new BadLineException("timestamp " + e.getMessage(), e);
         }
@@ -250,14 +254,14 @@ final class EventLineReader {
 
     private byte[] data(String field) throws IOException, BadLineException {
         if (parser.hasToken(JsonToken.VALUE_STRING)) {
-            ByteBlocks bytes = new ByteBlocks();
+            ChunkedBuffer bytes = new ChunkedBuffer();
             try (Writer text = new OutputStreamWriter(bytes, StandardCharsets.UTF_8.newEncoder())) {
                 parser.getText(text);
             }
             return bytes.copy(0, bytes.lengthBytes());
         }
         if (parser.hasToken(JsonToken.VALUE_NULL)) {
-            return NOTHING;
+            return NO_BYTES;
         }
         if (parser.currentToken().isNumeric()) {
             return JsonText.encode(parser.getText());
@@ -278,7 +282,7 @@ final class EventLineReader {
         if (!parser.hasToken(JsonToken.VALUE_STRING)) {
             throw new BadLineException(field + " must be a string");
         }
-        ByteBlocks bytes = new ByteBlocks();
+        ChunkedBuffer bytes = new ChunkedBuffer();
         try {
             parser.readBinaryValue(BASE64, bytes);
         } catch (JsonEOFException e) {

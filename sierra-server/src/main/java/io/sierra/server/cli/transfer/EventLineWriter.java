@@ -7,18 +7,18 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Optional;
 
-/** Writes events as lines of JSON. {@link EventLineReader} turns these into the same events. */
+/** Writes events as JSON Lines that {@link EventLineReader} parses back into the same events. */
 final class EventLineWriter implements AutoCloseable {
     private final JsonGenerator generator;
 
-    /** Writes to {@code out}, which is closed together with this. */
+    /** Creates a writer that takes ownership of {@code out}. */
     EventLineWriter(OutputStream out) throws IOException {
         generator = JsonText.FACTORY.createGenerator(out);
         generator.setPrettyPrinter(null);
         generator.setRootValueSeparator(null);
     }
 
-    /** Appends the line of an event from the server. */
+    /** Writes an event from a server reply as one line. */
     void write(RespValue.Dictionary event) throws IOException {
         generator.writeStartObject();
         generator.writeStringField("stream", event.text("stream_id"));
@@ -54,15 +54,15 @@ final class EventLineWriter implements AutoCloseable {
     }
 
     /**
-     * Whether base64 is shorter: each control character takes six in JSON, so with many of them a
-     * line would be more than twice as long as the text. Such a text is not readable anyway.
+     * Returns true if the text has so many control characters, at six characters each in JSON, that
+     * escaping would more than double its length. Such text is unreadable anyway.
      */
     private static boolean isShorterAsBase64(String text) {
         long controls = 0;
         for (int i = 0; i < text.length(); i++) {
             char character = text.charAt(i);
-            boolean isEscapedInShort = "\b\t\n\f\r".indexOf(character) >= 0;
-            controls += character < ' ' && !isEscapedInShort ? 1 : 0;
+            boolean hasShortEscape = "\b\t\n\f\r".indexOf(character) >= 0;
+            controls += character < ' ' && !hasShortEscape ? 1 : 0;
         }
         return 5 * controls > text.length();
     }

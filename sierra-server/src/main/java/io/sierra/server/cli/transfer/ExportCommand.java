@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
             "  sierradb export --name StreamErased -o erased.jsonl"
         })
 final class ExportCommand extends RemoteCommand {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(30);
     private static final int BUFFER_BYTES = 1 << 16;
 
     @Option(
@@ -79,8 +79,8 @@ final class ExportCommand extends RemoteCommand {
     public Integer call() throws IOException {
         checkSelection();
         Progress progress = progress(Progress.Unit.EVENTS);
-        try (ServerLink link = new ServerLink(server(), PATIENCE)) {
-            List<Scan> scans = scans(link);
+        try (ReconnectingClient link = new ReconnectingClient(server(), RECONNECT_TIMEOUT)) {
+            List<ExportScan> scans = scans(link);
             if (output == null) {
                 long written =
                         export(link, scans, new FileOutputStream(FileDescriptor.out), progress);
@@ -91,11 +91,11 @@ final class ExportCommand extends RemoteCommand {
                 out().println(summary(written, progress));
                 out().flush();
             }
-            if (filter.ofUsers() > 0) {
+            if (filter.skippedUserEvents() > 0) {
                 err().printf(
                                 "skipped %,d events of the stream $users, which defines users; add"
                                         + " --users to include them%n",
-                                filter.ofUsers());
+                                filter.skippedUserEvents());
             }
             return 0;
         } catch (RespValue.RefusedException e) {
@@ -115,30 +115,33 @@ final class ExportCommand extends RemoteCommand {
         }
     }
 
-    private List<Scan> scans(ServerLink link) throws IOException {
+    private List<ExportScan> scans(ReconnectingClient link) throws IOException {
         if (stream != null) {
             filter.onNamedStream();
-            Scan scan = Scan.ofStream(link, stream, partitionKey);
+            ExportScan scan = ExportScan.ofStream(link, stream, partitionKey);
             if (scan.events() == 0) {
                 err().println(noSuchStream(stream));
             }
-            Scan snapshots = snapshotsOf(StreamId.of(stream), link);
+            ExportScan snapshots = snapshotsOf(StreamId.of(stream), link);
             return snapshots == null ? List.of(scan) : List.of(scan, snapshots);
         }
-        return partition == null ? Scan.ofStore(link) : List.of(Scan.ofPartition(link, partition));
+        return partition == null
+                ? ExportScan.ofStore(link)
+                : List.of(ExportScan.ofPartition(link, partition));
     }
 
-    /** The snapshots that exist now: later ones could cover events that the export lacks. */
-    private @Nullable Scan snapshotsOf(StreamId base, ServerLink link) throws IOException {
+    /** Scans only the stream's current snapshots: later ones could cover unexported events. */
+    private @Nullable ExportScan snapshotsOf(StreamId base, ReconnectingClient link)
+            throws IOException {
         StreamId snapshots = SnapshotStreams.of(base);
         if (snapshots == null || base.toString().startsWith("$")) {
             return null;
         }
         String key =
                 partitionKey == null
-                        ? link.ask(TaggedStreams::ruleOf).keyOf(base).toString()
+                        ? link.ask(PartitionKeyMapper::detectKeyRule).keyOf(base).toString()
                         : partitionKey;
-        Scan scan = Scan.ofStream(link, snapshots.toString(), key);
+        ExportScan scan = ExportScan.ofStream(link, snapshots.toString(), key);
         return scan.events() == 0 ? null : scan.bounded();
     }
 
@@ -153,34 +156,36 @@ final class ExportCommand extends RemoteCommand {
         return "%,d events in %.1f s".formatted(written, progress.seconds());
     }
 
-    /** Writes a file, which gets its name only when it is complete. */
-    private long exportTo(Path file, ServerLink link, List<Scan> scans, Progress progress)
+    /** Exports to a temporary file and renames it to {@code file} once it is complete. */
+    private long exportTo(
+            Path file, ReconnectingClient link, List<ExportScan> scans, Progress progress)
             throws IOException {
-        Path part = file.resolveSibling(file.getFileName() + ".part");
+        Path partialFile = file.resolveSibling(file.getFileName() + ".part");
         try {
-            long written = export(link, scans, Files.newOutputStream(part), progress);
-            Files.move(part, file, StandardCopyOption.REPLACE_EXISTING);
+            long written = export(link, scans, Files.newOutputStream(partialFile), progress);
+            Files.move(partialFile, file, StandardCopyOption.REPLACE_EXISTING);
             return written;
         } finally {
-            Files.deleteIfExists(part);
+            Files.deleteIfExists(partialFile);
         }
     }
 
-    private long export(ServerLink link, List<Scan> scans, OutputStream out, Progress progress)
+    private long export(
+            ReconnectingClient link, List<ExportScan> scans, OutputStream out, Progress progress)
             throws IOException {
-        try (EventLineWriter writer = new EventLineWriter(packed(out))) {
+        try (EventLineWriter writer = new EventLineWriter(withCompression(out))) {
             return new Exporter(link, filter, writer, progress).export(scans);
         }
     }
 
-    private OutputStream packed(OutputStream out) throws IOException {
-        boolean pack = gzip || (output != null && isPackedName(output.toString()));
-        return pack
+    private OutputStream withCompression(OutputStream out) throws IOException {
+        boolean compress = gzip || (output != null && hasGzipSuffix(output.toString()));
+        return compress
                 ? new GZIPOutputStream(out, BUFFER_BYTES)
                 : new BufferedOutputStream(out, BUFFER_BYTES);
     }
 
-    private static boolean isPackedName(String name) {
+    private static boolean hasGzipSuffix(String name) {
         return name.toLowerCase(Locale.ROOT).endsWith(".gz");
     }
 }

@@ -11,15 +11,18 @@ import java.util.Set;
 final class Exporter {
     private static final String PAGE_EVENTS = "1000";
 
-    private final ServerLink link;
+    private final ReconnectingClient link;
     private final EventFilter filter;
     private final EventLineWriter writer;
     private final Progress progress;
     private long read;
     private long written;
 
-    /** Creates an export of the events that {@code filter} matches. */
-    Exporter(ServerLink link, EventFilter filter, EventLineWriter writer, Progress progress) {
+    Exporter(
+            ReconnectingClient link,
+            EventFilter filter,
+            EventLineWriter writer,
+            Progress progress) {
         this.link = link;
         this.filter = filter;
         this.writer = writer;
@@ -27,15 +30,15 @@ final class Exporter {
     }
 
     /** Writes the events of each scan in order, and returns how many were written. */
-    long export(List<Scan> scans) throws IOException {
-        long expected = scans.stream().mapToLong(Scan::events).sum();
-        for (Scan scan : scans) {
+    long export(List<ExportScan> scans) throws IOException {
+        long expected = scans.stream().mapToLong(ExportScan::events).sum();
+        for (ExportScan scan : scans) {
             export(scan, expected);
         }
         return written;
     }
 
-    private void export(Scan scan, long expected) throws IOException {
+    private void export(ExportScan scan, long expected) throws IOException {
         long next = 0;
         boolean more = true;
         while (more) {
@@ -63,7 +66,7 @@ final class Exporter {
         if (!(page.get("events") instanceof RespValue.Array(List<RespValue> events))) {
             throw new IOException("unexpected reply: the field events is not an array");
         }
-        Set<RespValue> obsolete = ObsoleteSnapshots.in(events, link);
+        Set<RespValue> obsolete = ObsoleteSnapshotFinder.in(events, link);
         long end = next;
         for (RespValue element : events) {
             RespValue.Dictionary event = element.asDictionary();

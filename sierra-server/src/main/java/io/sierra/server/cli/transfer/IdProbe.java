@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds out whether events are stored with their ids. A probe is an append with an impossible
- * expected version. It stores nothing, and unlike {@code EGET} it also finds expired events that
- * are not yet compacted.
+ * Checks whether the server already has events with given ids. A probe is an append with an
+ * impossible expected version. It stores nothing, and unlike {@code EGET} it also finds expired
+ * events that are not yet compacted.
  */
 final class IdProbe {
     /** An expected version that no stream reaches. */
@@ -17,24 +17,25 @@ final class IdProbe {
     /** The result for an event that is not stored. */
     static final long MISSING = -2;
 
-    /** The result for an event that is stored in another form, and cannot be read. */
+    /** The result for an id that is stored with different contents but cannot be read. */
     static final long UNKNOWN_VERSION = -1;
 
     private IdProbe() {}
 
-    static boolean isStored(EventLine event, ServerLink link, Patience patience)
+    static boolean isStored(EventLine event, ReconnectingClient link, RetryBackoff backoff)
             throws IOException {
-        return !(probe(List.of(event), link, patience).getFirst() instanceof RespValue.Failed);
+        return !(probe(List.of(event), link, backoff).getFirst() instanceof RespValue.Failed);
     }
 
-    /** Returns for each event its version on the server, or one of the constants. */
-    static List<Long> versionsOf(List<EventLine> events, ServerLink link, Patience patience)
+    /** Returns each event's stored version, {@link #MISSING} or {@link #UNKNOWN_VERSION}. */
+    static List<Long> versionsOf(
+            List<EventLine> events, ReconnectingClient link, RetryBackoff backoff)
             throws IOException {
-        List<RespValue> replies = probe(events, link, patience);
+        List<RespValue> replies = probe(events, link, backoff);
         List<Long> versions = new ArrayList<>();
         for (int i = 0; i < events.size(); i++) {
-            if (replies.get(i) instanceof RespValue.Failed refusal) {
-                boolean isStored = refusal.code().equals(Batch.OTHER_CONTENT);
+            if (replies.get(i) instanceof RespValue.Failed error) {
+                boolean isStored = error.code().equals(ImportBatch.ID_CONFLICT);
                 versions.add(isStored ? versionOfId(events.get(i), link) : MISSING);
             } else {
                 versions.add(replies.get(i).asDictionary().number("stream_version"));
@@ -43,8 +44,8 @@ final class IdProbe {
         return versions;
     }
 
-    /** Looks up an event whose id is stored with other contents. */
-    static long versionOfId(EventLine event, ServerLink link) throws IOException {
+    /** Looks up the version of an event whose id is stored with different contents. */
+    static long versionOfId(EventLine event, ReconnectingClient link) throws IOException {
         RespValue reply = link.ask(client -> client.call("EGET", String.valueOf(event.eventId())));
         if (!(reply instanceof RespValue.Dictionary stored)) {
             return UNKNOWN_VERSION;
@@ -54,19 +55,22 @@ final class IdProbe {
                 : MISSING;
     }
 
-    private static List<RespValue> probe(List<EventLine> events, ServerLink link, Patience patience)
+    private static List<RespValue> probe(
+            List<EventLine> events, ReconnectingClient link, RetryBackoff backoff)
             throws IOException {
         List<List<Object>> commands =
-                events.stream().map(event -> Batch.append(event, IMPOSSIBLE_VERSION)).toList();
+                events.stream()
+                        .map(event -> ImportBatch.append(event, IMPOSSIBLE_VERSION))
+                        .toList();
         List<RespValue> replies = new ArrayList<>(link.ask(client -> client.callAll(commands)));
         for (int i = 0; i < replies.size(); i++) {
             Object[] command = commands.get(i).toArray();
-            while (replies.get(i) instanceof RespValue.Failed refusal
-                    && Batch.isTemporary(refusal)) {
-                patience.pause(refusal.message());
+            while (replies.get(i) instanceof RespValue.Failed error
+                    && ImportBatch.isTemporary(error)) {
+                backoff.pause(error.message());
                 replies.set(i, link.ask(client -> client.call(command)));
             }
-            patience.onProgress();
+            backoff.onProgress();
         }
         return replies;
     }

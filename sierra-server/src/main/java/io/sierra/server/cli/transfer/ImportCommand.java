@@ -51,11 +51,12 @@ final class ImportCommand extends RemoteCommand {
     @Override
     public Integer call() throws IOException {
         Progress progress = progress(Progress.Unit.EVENTS);
-        Duration patience = Duration.ofSeconds(retrySeconds);
+        Duration retryTimeout = Duration.ofSeconds(retrySeconds);
         try (ImportInput input = new ImportInput(file);
-                ServerLink link = new ServerLink(server(), patience);
+                ReconnectingClient link = new ReconnectingClient(server(), retryTimeout);
                 Importer importer =
-                        new Importer(input, link, options, patience, progress, err()::println)) {
+                        new Importer(
+                                input, link, options, retryTimeout, progress, err()::println)) {
             importer.check();
             try (EventFile events = input.open()) {
                 try {
@@ -69,14 +70,14 @@ final class ImportCommand extends RemoteCommand {
         }
     }
 
-    private static void print(PrintWriter out, Importer.Summary summary, double seconds) {
+    private static void print(PrintWriter out, Importer.ImportSummary summary, double seconds) {
         out.printf(
                 "%,d events in %.1f s (%,.0f/s): %,d new, %,d already there, %,d failed%s%s%n",
                 summary.total(),
                 seconds,
                 summary.total() / seconds,
                 summary.added(),
-                summary.alreadyThere(),
+                summary.alreadyStored(),
                 summary.failed(),
                 summary.skipped() == 0 ? "" : ", %,d skipped".formatted(summary.skipped()),
                 summary.erased() == 0 ? "" : ", %,d erased".formatted(summary.erased()));

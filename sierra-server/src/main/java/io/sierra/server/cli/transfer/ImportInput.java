@@ -13,16 +13,16 @@ final class ImportInput implements AutoCloseable {
 
     private final String name;
 
-    /** Null for standard input. */
+    /** The input file, or null for standard input. */
     private final @Nullable Path path;
 
     private final @Nullable Long modifiedMillis;
     private @Nullable TempFile copy;
 
     /**
-     * Checks the input as far as that is possible without consuming it.
+     * Validates the input as far as possible without consuming it.
      *
-     * @throws CommandFailedException if it is unreadable or has another format
+     * @throws CommandFailedException if the input is unreadable or has an unsupported format
      */
     ImportInput(String argument) throws IOException {
         path = argument.equals(STANDARD_INPUT) ? null : Path.of(argument);
@@ -38,12 +38,12 @@ final class ImportInput implements AutoCloseable {
         }
     }
 
-    /** Whether the input can be opened more than once. */
+    /** Returns true if the input can be read more than once. */
     boolean isRepeatable() {
         return modifiedMillis != null || copy != null;
     }
 
-    /** Copies a pipe to a temporary file. */
+    /** Copies a pipe to a temporary file, so that the input can be read more than once. */
     void makeRepeatable() throws IOException {
         if (isRepeatable()) {
             return;

@@ -3,7 +3,7 @@ package io.sierra.server.cli.transfer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Options for reading the lines of an import. */
+/** The command-line options of {@code import}. */
 final class ImportOptions {
     @Option(
             names = "--skip-bad",
@@ -48,7 +48,7 @@ final class ImportOptions {
                             + " the source store. START delivers all events again. END skips the"
                             + " unprocessed events. Consumers that were caught up resume after the"
                             + " imported events.")
-    private OldPositions.@Nullable Unfinished unfinished;
+    private CheckpointImporter.@Nullable ResumePosition unfinished;
 
     @Option(
             names = "--renumber",
@@ -64,38 +64,33 @@ final class ImportOptions {
                             + " oldest event. Such lines may have been imported before.")
     private boolean appendsOlder;
 
-    /** Whether to adjust snapshots to the new versions of their streams. */
     boolean renumbers() {
         return renumbers;
     }
 
-    /** Whether to append lines that may have been imported before and expired. */
     boolean appendsOlder() {
         return appendsOlder;
     }
 
-    /** Whether to continue after a line that is not valid or that the server refuses. */
     boolean skipsBad() {
         return skipBad;
     }
 
-    /** The unit of timestamps, as in {@link EventLineReader#read}. */
+    /** Returns the unit of numeric timestamps, or null if the user specified none. */
     @Nullable TimestampUnit timestampUnit() {
         return timestampUnit;
     }
 
-    /** Whether to import events of the stream of the users. */
-    boolean takesUsers() {
+    boolean includesUsers() {
         return withUsers;
     }
 
-    /** Whether to carry out orders to erase events. */
     boolean erases() {
         return erases;
     }
 
-    /** Where groups and processors begin that had events left; null if that was not said. */
-    OldPositions.@Nullable Unfinished unfinished() {
+    /** Returns where consumers with unprocessed events resume, or null if unspecified. */
+    CheckpointImporter.@Nullable ResumePosition unfinished() {
         return unfinished;
     }
 

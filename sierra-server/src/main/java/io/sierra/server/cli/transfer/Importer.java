@@ -12,94 +12,94 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Appends the events of a file to a server, in the file's order within each stream. */
+/** Appends the events of a file to a server, preserving their order within each stream. */
 final class Importer implements AutoCloseable {
-    /** Number of lines that lets the server share syncs between appends; more gains nothing. */
+    /** Enough lines for the server to share syncs between appends; larger batches gain nothing. */
     static final int BATCH_LINES = 500;
 
-    /** Limit for the memory of a batch with large events. */
+    /** Bounds the memory of a batch with large events. */
     private static final int BATCH_BYTES = 8 << 20;
 
-    private final ServerLink link;
+    private final ReconnectingClient link;
     private final ImportOptions options;
-    private final Duration patience;
+    private final Duration retryTimeout;
     private final Progress progress;
-    private final Consumer<String> complain;
+    private final Consumer<String> messages;
     private final KeyRule keyRule;
     private final ImportInput input;
-    private final FileSurvey survey = new FileSurvey();
-    private final RepeatedLines repeated;
-    private final SnapshotImport snapshots;
+    private final ImportPrescan prescan = new ImportPrescan();
+    private final ReimportDetector reimports;
+    private final SnapshotImporter snapshots;
     private final LineSelector selector;
     private final Map<Integer, Long> ends = new HashMap<>();
     private long renumbered;
     private long skipped;
     private long added;
-    private long alreadyThere;
+    private long alreadyStored;
     private long failed;
     private long erased;
 
     /**
-     * Results of a file's lines.
+     * The outcome of an import, in lines.
      *
-     * @param skipped number of lines that precede a stored line and were not appended again
-     * @param erased number of events that other lines have erased
+     * @param skipped lines that were not appended again because a later line is already stored
+     * @param erased events that the file's tombstones erased
      */
-    record Summary(long added, long alreadyThere, long skipped, long failed, long erased) {
+    record ImportSummary(long added, long alreadyStored, long skipped, long failed, long erased) {
         long total() {
-            return added + alreadyThere + skipped + failed;
+            return added + alreadyStored + skipped + failed;
         }
     }
 
-    /** A line is bad and must not be skipped. */
-    private static final class Stopped extends RuntimeException {
+    /** Aborts the import at a rejected line unless {@code --skip-bad} is given. */
+    private static final class ImportAbortedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        Stopped() {
+        ImportAbortedException() {
             super(null, null, false, false);
         }
     }
 
     /**
-     * Creates an import over {@code link}.
+     * Creates an importer.
      *
-     * @param patience how long to repeat lines that the server refuses temporarily
-     * @param complain takes one line of text for each bad line
+     * @param retryTimeout how long to retry lines that the server rejects temporarily
+     * @param messages receives warnings and one message for each bad line
      */
     Importer(
             ImportInput input,
-            ServerLink link,
+            ReconnectingClient link,
             ImportOptions options,
-            Duration patience,
+            Duration retryTimeout,
             Progress progress,
-            Consumer<String> complain)
+            Consumer<String> messages)
             throws IOException {
         this.link = link;
         this.options = options;
-        this.patience = patience;
+        this.retryTimeout = retryTimeout;
         this.progress = progress;
-        this.complain = complain;
-        this.keyRule = link.ask(TaggedStreams::ruleOf);
+        this.messages = messages;
+        this.keyRule = link.ask(PartitionKeyMapper::detectKeyRule);
         this.input = input;
-        this.repeated = new RepeatedLines(input.modifiedMillis());
-        this.snapshots = new SnapshotImport(survey, repeated, options.renumbers());
-        this.selector = newSelector(this::tell);
+        this.reimports = new ReimportDetector(input.modifiedMillis());
+        this.snapshots = new SnapshotImporter(prescan, reimports, options.renumbers());
+        this.selector = newSelector(this::warn);
     }
 
-    private LineSelector newSelector(Consumer<String> tell) {
-        return new LineSelector(link, options, patience, keyRule, survey.tombstones(), tell);
+    private LineSelector newSelector(Consumer<String> warn) {
+        return new LineSelector(link, options, retryTimeout, keyRule, prescan.tombstones(), warn);
     }
 
-    /** Whether a batch with these lines and bytes can take another line. */
-    static boolean hasRoom(List<Batch.Item> items, long bytes) {
+    /** Returns true if a batch with these lines and bytes can take another line. */
+    static boolean hasCapacity(List<ImportBatch.ImportItem> items, long bytes) {
         return items.size() < BATCH_LINES && bytes < BATCH_BYTES;
     }
 
     /**
-     * Checks the input before anything is stored. A pipe is checked only if the store or the
-     * options make that necessary.
+     * Validates the input before anything is stored. A pipe is validated only if the store or the
+     * options require it.
      *
-     * @throws CommandFailedException if the import needs a decision by the user
+     * @throws CommandFailedException if the user has to choose an option first
      */
     void check() throws IOException {
         boolean canExpire = link.ask(StreamBounds::canExpire);
@@ -110,54 +110,54 @@ final class Importer implements AutoCloseable {
             return;
         }
         try (EventFile file = input.open()) {
-            survey.read(file, new TaggedStreams(keyRule));
+            prescan.read(file, new PartitionKeyMapper(keyRule));
         }
-        boolean checksPositions = options.unfinished() == null && survey.hasPositions();
-        if (!canExpire && !survey.hasSnapshots() && !checksPositions) {
+        boolean validatesCheckpoints = options.unfinished() == null && prescan.hasCheckpoints();
+        if (!canExpire && !prescan.hasSnapshots() && !validatesCheckpoints) {
             return;
         }
         LineSelector lines = newSelector(_ -> {});
-        LookAhead ahead = new LookAhead(link, patience, survey, repeated, canExpire);
+        ImportDryRun dryRun = new ImportDryRun(link, retryTimeout, prescan, reimports, canExpire);
         try (EventFile file = input.open()) {
-            lookAhead(file, lines, ahead);
+            dryRun(file, lines, dryRun);
         }
-        if (checksPositions) {
-            lines.positions().requireFinished(link);
+        if (validatesCheckpoints) {
+            lines.checkpoints().requireCaughtUp(link);
         }
         if (!options.appendsOlder()) {
-            repeated.requireNewer();
+            reimports.requireNewer();
         }
-        snapshots.expectMismatches(ahead.mismatchedSnapshots());
+        snapshots.expectMismatches(dryRun.mismatchedSnapshots());
     }
 
-    private static void lookAhead(EventFile file, LineSelector lines, LookAhead ahead)
+    private static void dryRun(EventFile file, LineSelector lines, ImportDryRun dryRun)
             throws IOException {
-        List<Batch.Item> items = new ArrayList<>();
+        List<ImportBatch.ImportItem> items = new ArrayList<>();
         long bytes = 0;
-        ByteBlocks line;
-        while ((line = OldPositions.next(file)) != null) {
+        ChunkedBuffer line;
+        while ((line = CheckpointImporter.nextLineOrNull(file)) != null) {
             try {
-                Batch.Item item = lines.itemOf(line, file);
+                ImportBatch.ImportItem item = lines.itemOf(line, file);
                 if (item != null) {
                     items.add(item);
                     bytes += line.lengthBytes();
                 }
             } catch (BadLineException _) {
-                // It is reported when its turn comes.
+                // The import itself reports the line.
             }
-            if (!hasRoom(items, bytes)) {
-                ahead.compare(items);
+            if (!hasCapacity(items, bytes)) {
+                dryRun.compare(items);
                 items.clear();
                 bytes = 0;
             }
         }
-        ahead.compare(items);
+        dryRun.compare(items);
     }
 
     /**
-     * Imports all lines, or those up to the first bad one.
+     * Imports all lines, stopping at the first bad line unless {@code --skip-bad} is given.
      *
-     * @throws IOException if the file cannot be read to its end; the lines before that are imported
+     * @throws IOException if reading the file fails; the lines read before are imported
      */
     void run(EventFile file) throws IOException {
         try {
@@ -165,56 +165,57 @@ final class Importer implements AutoCloseable {
                 progress.update(summary().total(), file.fractionRead());
             }
             if (failed == 0 || options.skipsBad()) {
-                List<Batch.Item> released;
+                List<ImportBatch.ImportItem> released;
                 while ((released = snapshots.release(link)) != null) {
                     send(released);
                 }
                 erased =
-                        selector.eraseOrders()
-                                .carryOut(link, new Patience(patience), this::onRefused);
-                setPositions();
-                snapshots.report(this::tell);
+                        selector.erasureImporter()
+                                .applyAll(link, new RetryBackoff(retryTimeout), this::onRejected);
+                importCheckpoints();
+                snapshots.report(this::warn);
             }
-        } catch (Stopped _) {
+        } catch (ImportAbortedException _) {
             // The summary counts the line as failed.
         } finally {
             selector.report();
             if (renumbered > 0) {
-                tell(
+                warn(
                         "%,d events received lower versions than in the file, because the file lacks earlier events: versions that applications have recorded are not valid in this store"
                                 .formatted(renumbered));
             }
             if (skipped > 0) {
-                tell(
+                warn(
                         "%,d lines were skipped: a later line of their stream is already stored, so they were imported before and have expired"
                                 .formatted(skipped));
             }
         }
     }
 
-    private void setPositions() throws IOException {
-        OldPositions positions = selector.positions();
-        List<Batch.Item> moved = positions.moved(ends, options.unfinished(), link, this::tell);
-        if (!moved.isEmpty()) {
-            sendAll(new Batch(moved, this::onRefused));
-            tell(
-                    moved.stream()
+    private void importCheckpoints() throws IOException {
+        CheckpointImporter checkpoints = selector.checkpoints();
+        List<ImportBatch.ImportItem> translated =
+                checkpoints.translate(ends, options.unfinished(), link, this::warn);
+        if (!translated.isEmpty()) {
+            sendAll(new ImportBatch(translated, this::onRejected));
+            warn(
+                    translated.stream()
                             .map(item -> item.event().stream())
                             .collect(
                                     Collectors.joining(
                                             ", ", "imported the consumer checkpoints in ", "")));
         }
         if (options.unfinished() == null) {
-            positions.requireFinished(link);
+            checkpoints.requireCaughtUp(link);
         }
     }
 
-    Summary summary() {
-        return new Summary(added, alreadyThere, skipped, failed, erased);
+    ImportSummary summary() {
+        return new ImportSummary(added, alreadyStored, skipped, failed, erased);
     }
 
     private boolean sendNextBatch(EventFile file) throws IOException {
-        List<Batch.Item> items = new ArrayList<>();
+        List<ImportBatch.ImportItem> items = new ArrayList<>();
         try {
             return fill(items, file);
         } finally {
@@ -222,27 +223,27 @@ final class Importer implements AutoCloseable {
         }
     }
 
-    /** Reads lines for a batch; returns false if it is the last one. */
-    private boolean fill(List<Batch.Item> items, EventFile file) throws IOException {
+    /** Reads the lines of the next batch; returns false if this batch is the last. */
+    private boolean fill(List<ImportBatch.ImportItem> items, EventFile file) throws IOException {
         long bytes = 0;
-        while (hasRoom(items, bytes)) {
+        while (hasCapacity(items, bytes)) {
             try {
-                ByteBlocks line = file.readLine();
+                ChunkedBuffer line = file.readLine();
                 if (line == null) {
                     return false;
                 }
                 bytes += line.lengthBytes();
-                Batch.Item item = selector.itemOf(line, file);
+                ImportBatch.ImportItem item = selector.itemOf(line, file);
                 if (item != null) {
-                    if (followsErasures(item.event())) {
-                        selector.eraseOrders().onRead(item.event());
+                    if (isErasureTarget(item.event())) {
+                        selector.erasureImporter().onRead(item.event());
                     }
-                    if (!snapshots.holds(item)) {
+                    if (!snapshots.defer(item)) {
                         items.add(item);
                     }
                 }
             } catch (BadLineException e) {
-                if (!reportBad(file.place(), String.valueOf(e.getMessage()))) {
+                if (!reportBad(file.location(), String.valueOf(e.getMessage()))) {
                     return false;
                 }
             }
@@ -250,25 +251,26 @@ final class Importer implements AutoCloseable {
         return true;
     }
 
-    private void send(List<Batch.Item> items) throws IOException {
-        Batch batch = new Batch(items, this::onRefused, this::onStored, repeated::wasReached);
+    private void send(List<ImportBatch.ImportItem> items) throws IOException {
+        ImportBatch batch =
+                new ImportBatch(items, this::onRejected, this::onStored, reimports::wasReached);
         try {
             sendAll(batch);
         } finally {
             added += batch.added();
-            alreadyThere += batch.alreadyThere();
+            alreadyStored += batch.alreadyStored();
             skipped += batch.skipped();
             batch.ends().forEach((partition, end) -> ends.merge(partition, end, Math::max));
         }
     }
 
-    private void sendAll(Batch batch) throws IOException {
-        Patience waiting = new Patience(patience);
+    private void sendAll(ImportBatch batch) throws IOException {
+        RetryBackoff backoff = new RetryBackoff(retryTimeout);
         while (!batch.isDone()) {
             if (batch.sendOnce(link)) {
-                waiting.onProgress();
+                backoff.onProgress();
             } else {
-                waiting.pause(batch.lastRefusal());
+                backoff.pause(batch.lastError());
             }
         }
     }
@@ -276,31 +278,31 @@ final class Importer implements AutoCloseable {
     private void onStored(EventLine line, long version) {
         renumbered += version < line.streamVersion() ? 1 : 0;
         snapshots.onStored(line, version);
-        if (followsErasures(line)) {
-            selector.eraseOrders().onStored(line, version);
+        if (isErasureTarget(line)) {
+            selector.erasureImporter().onStored(line, version);
         }
     }
 
-    /** Whether the new version of a line is needed to apply an erasure of the file. */
-    private boolean followsErasures(EventLine line) {
-        return options.erases() && survey.tombstones().erasesFrom(StreamRef.of(line));
+    /** Returns true if the line's new version is needed to apply an erasure in the file. */
+    private boolean isErasureTarget(EventLine line) {
+        return options.erases() && prescan.tombstones().erasesFrom(StreamRef.of(line));
     }
 
-    private void onRefused(Batch.Item item, String reason) {
-        if (!reportBad(item.place(), reason)) {
-            throw new Stopped();
+    private void onRejected(ImportBatch.ImportItem item, String reason) {
+        if (!reportBad(item.location(), reason)) {
+            throw new ImportAbortedException();
         }
     }
 
-    private boolean reportBad(EventFile.Place place, String reason) {
+    private boolean reportBad(EventFile.LineLocation location, String reason) {
         failed++;
-        tell(place + ": " + reason);
+        warn(location + ": " + reason);
         return options.skipsBad();
     }
 
-    private void tell(String text) {
+    private void warn(String text) {
         progress.clear();
-        complain.accept(text);
+        messages.accept(text);
     }
 
     @Override

@@ -11,164 +11,166 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the lines to append in one pass over a file, and gives them their ids and partition keys.
- * Positions and tombstones are collected instead.
+ * Decides which lines to append during one pass over a file, and assigns their event ids and
+ * partition keys. Consumer checkpoints and tombstones are collected instead of appended.
  */
 final class LineSelector {
-    private final ServerLink link;
+    private final ReconnectingClient link;
     private final ImportOptions options;
     private final Duration timeout;
     private final KeyRule keyRule;
-    private final Tombstones tombstones;
-    private final Consumer<String> tell;
-    private final TaggedStreams taggedStreams;
-    private final EraseOrders eraseOrders;
-    private final OldPositions positions = new OldPositions();
+    private final TombstoneIndex tombstones;
+    private final Consumer<String> warn;
+    private final PartitionKeyMapper keyMapper;
+    private final ErasureImporter erasureImporter;
+    private final CheckpointImporter checkpoints = new CheckpointImporter();
 
-    /** Created for the first line that needs it, null before. */
-    private @Nullable DerivedEventId derivedIds;
+    /** Created lazily, at the first line without an event id. */
+    private @Nullable EventIdGenerator derivedIds;
 
-    private long ofUsers;
-    private long ofRules;
-    private long ordersLeftOut;
-    private long expiriesLeftOut;
-    private long strays;
+    private long skippedUserLines;
+    private long skippedPolicyLines;
+    private long skippedErasures;
+    private long skippedExpiries;
+    private long skippedStrayLines;
     private long deleted;
 
     LineSelector(
-            ServerLink link,
+            ReconnectingClient link,
             ImportOptions options,
             Duration timeout,
             KeyRule keyRule,
-            Tombstones tombstones,
-            Consumer<String> tell) {
+            TombstoneIndex tombstones,
+            Consumer<String> warn) {
         this.link = link;
         this.options = options;
         this.timeout = timeout;
         this.keyRule = keyRule;
         this.tombstones = tombstones;
-        this.tell = tell;
-        this.eraseOrders = new EraseOrders(tombstones);
-        this.taggedStreams = new TaggedStreams(keyRule);
+        this.warn = warn;
+        this.erasureImporter = new ErasureImporter(tombstones);
+        this.keyMapper = new PartitionKeyMapper(keyRule);
     }
 
     /** Returns the event to append for the line that was just read, or null if there is none. */
-    Batch.@Nullable Item itemOf(ByteBlocks line, EventFile file)
+    ImportBatch.@Nullable ImportItem itemOf(ChunkedBuffer line, EventFile file)
             throws IOException, BadLineException {
         if (line.isBlank()) {
             return null;
         }
         EventLine read = EventLineReader.read(line, options.timestampUnit());
-        if (StrayLines.isOne(read)) {
-            strays++;
+        if (StrayLineDetector.isStray(read)) {
+            skippedStrayLines++;
             return null;
         }
-        EventLine moved = taggedStreams.moved(read);
-        EventLine left = tombstones.apply(file.place(), moved);
-        if (left == null || left.isErased() != moved.isErased()) {
+        EventLine remapped = keyMapper.remap(read);
+        EventLine surviving = tombstones.apply(file.location(), remapped);
+        if (surviving == null || surviving.isErased() != remapped.isErased()) {
             deleted++;
         }
-        EventLine selected = left == null ? null : select(left, line, file);
-        return selected == null ? null : new Batch.Item(file.place(), selected);
+        EventLine selected = surviving == null ? null : select(surviving, line, file);
+        return selected == null ? null : new ImportBatch.ImportItem(file.location(), selected);
     }
 
-    private @Nullable EventLine select(EventLine event, ByteBlocks line, EventFile file)
+    private @Nullable EventLine select(EventLine event, ChunkedBuffer line, EventFile file)
             throws IOException, BadLineException {
-        if (positions.takes(file.place(), event)) {
+        if (checkpoints.collect(file.location(), event)) {
             return null;
         }
-        if (EraseOrders.isOfExpiry(event)) {
-            expiriesLeftOut++;
+        if (ErasureImporter.isExpiryTombstone(event)) {
+            skippedExpiries++;
             return null;
         }
-        if (EraseOrders.isOrder(event)) {
+        if (ErasureImporter.isErasureTombstone(event)) {
             if (options.erases()) {
-                eraseOrders.add(file.place(), event, taggedStreams);
+                erasureImporter.add(file.location(), event, keyMapper);
             } else {
-                ordersLeftOut++;
+                skippedErasures++;
             }
             return null;
         }
         if (OwnStreams.KEY_OF_RULES.toUuid().equals(event.partitionKey())
                 && event.stream().equals(OwnStreams.RETENTION.toString())) {
-            ofRules++;
+            skippedPolicyLines++;
             return null;
         }
-        if (!options.takesUsers()
+        if (!options.includesUsers()
                 && Access.isStreamOfUsers(event.stream().getBytes(StandardCharsets.UTF_8))) {
-            ofUsers++;
+            skippedUserLines++;
             return null;
         }
-        EventLine named = event;
+        EventLine withId = event;
         if (event.eventId() == null) {
-            DerivedEventId ids = derivedIds == null ? idsOf(file, event, line) : derivedIds;
+            EventIdGenerator ids =
+                    derivedIds == null ? chooseIdGenerator(file, event, line) : derivedIds;
             derivedIds = ids;
-            named = event.with(ids.of(event, line), event.partitionKey());
+            withId = event.with(ids.of(event, line), event.partitionKey());
         }
-        return named;
+        return withId;
     }
 
     /**
-     * Chooses the ids of a file at its first line without one. If this line is stored with an id
-     * without a source, an older release has begun the file, and the rest gets such ids too.
+     * Chooses the id generator at the first line without an id. If that line is already stored
+     * under an id derived without a source name, an older release began this import, so keep its
+     * ids.
      */
-    private DerivedEventId idsOf(EventFile file, EventLine first, ByteBlocks line)
+    private EventIdGenerator chooseIdGenerator(EventFile file, EventLine first, ChunkedBuffer line)
             throws IOException {
         String source = options.source() == null ? file.source() : options.source();
         if (source == null) {
-            return new DerivedEventId("", keyRule);
+            return new EventIdGenerator("", keyRule);
         }
-        UUID oldId = new DerivedEventId("", keyRule).of(first, line);
+        UUID oldId = new EventIdGenerator("", keyRule).of(first, line);
         if (options.source() == null
                 && IdProbe.isStored(
-                        first.with(oldId, first.partitionKey()), link, new Patience(timeout))) {
-            tell.accept(
-                    file.place()
+                        first.with(oldId, first.partitionKey()), link, new RetryBackoff(timeout))) {
+            warn.accept(
+                    file.location()
                             + " was already imported by an older release or from standard input, so"
                             + " the import reuses those event IDs; if this is a different file,"
                             + " specify --source WORD");
-            return new DerivedEventId("", keyRule);
+            return new EventIdGenerator("", keyRule);
         }
-        return new DerivedEventId(source, keyRule);
+        return new EventIdGenerator(source, keyRule);
     }
 
-    EraseOrders eraseOrders() {
-        return eraseOrders;
+    ErasureImporter erasureImporter() {
+        return erasureImporter;
     }
 
-    OldPositions positions() {
-        return positions;
+    CheckpointImporter checkpoints() {
+        return checkpoints;
     }
 
-    /** Reports the lines that were not selected. */
+    /** Reports how many lines were skipped, and why. */
     void report() {
-        if (ofUsers > 0) {
-            tell.accept(
+        if (skippedUserLines > 0) {
+            warn.accept(
                     "skipped %,d lines of the stream $users, which defines users; add --users to import them"
-                            .formatted(ofUsers));
+                            .formatted(skippedUserLines));
         }
-        if (ofRules > 0) {
-            tell.accept(
+        if (skippedPolicyLines > 0) {
+            warn.accept(
                     "skipped %,d lines of the stream $retention; set the retention policies of this store with ERETAIN"
-                            .formatted(ofRules));
+                            .formatted(skippedPolicyLines));
         }
-        if (ordersLeftOut > 0) {
-            tell.accept(
+        if (skippedErasures > 0) {
+            warn.accept(
                     "skipped %,d StreamErased lines, which erase events; add --erase to apply them"
-                            .formatted(ordersLeftOut));
+                            .formatted(skippedErasures));
         }
-        if (expiriesLeftOut > 0) {
-            tell.accept(
+        if (skippedExpiries > 0) {
+            warn.accept(
                     "skipped %,d StreamTrimmed and PrefixExpired lines: they refer to versions and sequences of the old store"
-                            .formatted(expiriesLeftOut));
+                            .formatted(skippedExpiries));
         }
-        if (strays > 0) {
-            tell.accept(
+        if (skippedStrayLines > 0) {
+            warn.accept(
                     "skipped %,d lines that clients had appended to system streams; rename those streams to import the lines"
-                            .formatted(strays));
+                            .formatted(skippedStrayLines));
         }
         if (deleted > 0) {
-            tell.accept(
+            warn.accept(
                     "omitted the contents of %,d lines: tombstones in the same file delete or erase them"
                             .formatted(deleted));
         }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** A command that talks to a running server. */
+/** Base class of the subcommands that connect to a running server. */
 public abstract class RemoteCommand extends ToolCommand {
     @Option(
             names = "--address",
@@ -19,7 +19,7 @@ public abstract class RemoteCommand extends ToolCommand {
 
     private @Nullable RemoteServer server;
 
-    /** The server, with credentials and TLS. */
+    /** Returns the server's address, credentials and TLS settings from the command line. */
     protected final RemoteServer server() {
         if (server == null) {
             server = options.at(address);

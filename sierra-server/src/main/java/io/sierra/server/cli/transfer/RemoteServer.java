@@ -11,22 +11,22 @@ import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Address of a server, with credentials and TLS.
+ * The address, credentials and TLS settings for connecting to a server.
  *
- * @param tls null: in plain text
+ * @param tls null for an unencrypted connection
  */
 public record RemoteServer(HostAndPort address, Credentials credentials, @Nullable ClientTls tls) {
 
-    /** Another server with the same credentials and TLS. */
+    /** Returns a different server with the same credentials and TLS settings. */
     public RemoteServer at(HostAndPort other) {
         return new RemoteServer(other, credentials, tls);
     }
 
     /**
-     * Connects.
+     * Connects a socket to the server.
      *
-     * @param socket a new one, which the caller closes
-     * @return the socket to write to and read from
+     * @param socket an unconnected socket, which the caller must close
+     * @return the socket to use for I/O: {@code socket} itself or its TLS wrapper
      */
     Socket connect(Socket socket, int timeoutMillis) throws IOException {
         InetSocketAddress target = new InetSocketAddress(address.host(), address.port());
@@ -39,7 +39,7 @@ public record RemoteServer(HostAndPort address, Credentials credentials, @Nullab
         return tls == null ? socket : tls.begin(socket, address.host());
     }
 
-    /** The failure of a command that this server has not served. */
+    /** Wraps a connection failure or error reply from this server in a message for the user. */
     public CommandFailedException failure(IOException cause) {
         String what =
                 cause instanceof RespValue.RefusedException

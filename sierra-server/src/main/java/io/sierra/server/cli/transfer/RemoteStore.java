@@ -22,32 +22,33 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** All events of a running server, or of its cluster, for a backup. */
+/** The source of a network backup: reads all events from a running server or its cluster. */
 public final class RemoteStore implements EventBackup.Source, AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int PAGE_EVENTS = 1000;
 
-    /** Pause before a node is asked again for events that it will learn of in a moment. */
+    /** Polling interval while waiting for committed events to reach the connected node. */
     private static final long PAUSE_MILLIS = 20;
 
-    private final ServerLink link;
+    private final ReconnectingClient link;
     private final Cut cut;
 
     /**
-     * The end of a backup.
+     * A consistent snapshot position: the point in each partition up to which a backup reads.
      *
-     * @param store for which it is made
-     * @param ends exclusive, by partition
+     * @param store the metadata of the store that is backed up
+     * @param ends the exclusive end sequence of each partition
+     * @param isOfOneInstant true if the ends form a point-in-time snapshot across partitions
      */
     public record Cut(MetaFile store, List<Long> ends, boolean isOfOneInstant) {}
 
     /**
-     * Connects, and sets the end after all events that are acknowledged by now.
+     * Connects and fixes the end of the backup after all events acknowledged so far.
      *
-     * @throws CommandFailedException if there is no answer, or a refusal
+     * @throws CommandFailedException if the server is unreachable or returns an error
      */
     public RemoteStore(RemoteServer server) throws IOException {
-        link = new ServerLink(server, PATIENCE);
+        link = new ReconnectingClient(server, TIMEOUT);
         try {
             cut = read(link.ask(client -> client.call("ECUT")).asDictionary());
         } catch (RespValue.RefusedException e) {
@@ -92,7 +93,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         };
     }
 
-    /** The end of the backup. */
+    /** Returns the end of the backup, as fixed when connecting. */
     public Cut cut() {
         return cut;
     }
@@ -103,12 +104,12 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         return new EventBackup.Cut(later.store().features(), later.ends(), later.isOfOneInstant());
     }
 
-    /** Reports to the server that the backup is complete; older versions do not support that. */
+    /** Tells the server that the backup is complete. Ignores errors, as from older servers. */
     public void noteCompleted() {
         try {
             RespValue _ = link.ask(client -> client.call("ECUT", "DONE"));
         } catch (IOException _) {
-            // The backup is valid without the report.
+            // The backup is valid even if the server is not told.
         }
     }
 
@@ -116,8 +117,8 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     public void read(int partitionId, long first, long end, EventBackup.Receiver receiver)
             throws IOException {
         long next = first;
-        long lastNewsNanos = System.nanoTime();
-        boolean hasAll = false;
+        long lastProgressNanos = System.nanoTime();
+        boolean isCaughtUp = false;
         while (next < end) {
             Object[] command = {
                 "EPSCAN", "" + partitionId, "" + next, "" + (end - 1), "COUNT", "" + PAGE_EVENTS
@@ -130,22 +131,22 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 next = event.sequence() + 1;
             }
             if (!events.isEmpty()) {
-                lastNewsNanos = System.nanoTime();
-            } else if (hasAll) {
-                return; // the rest has expired
+                lastProgressNanos = System.nanoTime();
+            } else if (isCaughtUp) {
+                return; // the remaining events have expired
             } else if (reaches(partitionId, end)) {
-                hasAll = true;
-            } else if (System.nanoTime() - lastNewsNanos > PATIENCE.toNanos()) {
+                isCaughtUp = true;
+            } else if (System.nanoTime() - lastProgressNanos > TIMEOUT.toNanos()) {
                 throw new IOException(
                         "timed out waiting for the server to return committed event %d of partition %d"
                                 .formatted(next, partitionId));
             } else {
-                ServerLink.pause(PAUSE_MILLIS);
+                ReconnectingClient.pause(PAUSE_MILLIS);
             }
         }
     }
 
-    /** Whether the node shows a partition up to an exclusive end. */
+    /** Returns true if the node has the partition's events up to {@code end} (exclusive). */
     private boolean reaches(int partitionId, long end) throws IOException {
         ExpiredRange last = gone(partitionId, end - 1, end);
         return last != null && last.endSequence() == end;
@@ -155,18 +156,18 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     public @Nullable ExpiredRange gone(int partitionId, long first, long end) throws IOException {
         RespValue reply =
                 link.ask(client -> {
-                    RespValue answer =
+                    RespValue range =
                             client.call("ECUT", "GONE", "" + partitionId, "" + first, "" + end);
-                    boolean isOlder =
-                            answer instanceof RespValue.Failed refusal
-                                    && refusal.message().contains("syntax error");
-                    return isOlder ? answer : answer.asDictionary();
+                    boolean isUnsupported =
+                            range instanceof RespValue.Failed error
+                                    && error.message().contains("syntax error");
+                    return isUnsupported ? range : range.asDictionary();
                 });
-        if (!(reply instanceof RespValue.Dictionary answer)) {
+        if (!(reply instanceof RespValue.Dictionary range)) {
             return null;
         }
         List<ExpiredRange.LastVersion> versions = new ArrayList<>();
-        for (RespValue element : elements(answer, "last_versions")) {
+        for (RespValue element : elements(range, "last_versions")) {
             RespValue.Dictionary last = element.asDictionary();
             UUID key = uuid(last, "stream_hash");
             versions.add(
@@ -176,7 +177,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                                     key.getMostSignificantBits(), key.getLeastSignificantBits()),
                             last.number("version")));
         }
-        return new ExpiredRange(answer.number("end"), answer.number("lost"), versions);
+        return new ExpiredRange(range.number("end"), range.number("lost"), versions);
     }
 
     @Override
@@ -200,15 +201,15 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 return;
             }
             for (RespValue element : events) {
-                EventBackup.Event order = event(element.asDictionary());
-                if (order.sequence() < first) {
+                EventBackup.Event tombstone = event(element.asDictionary());
+                if (tombstone.sequence() < first) {
                     return;
                 }
-                receiver.receive(order);
-                if (order.streamVersion() == 0) {
+                receiver.receive(tombstone);
+                if (tombstone.streamVersion() == 0) {
                     return;
                 }
-                from = "" + (order.streamVersion() - 1);
+                from = "" + (tombstone.streamVersion() - 1);
             }
         }
     }

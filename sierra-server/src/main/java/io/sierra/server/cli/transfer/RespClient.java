@@ -10,33 +10,32 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A blocking connection that is logged in to a server. */
+/** A blocking, authenticated connection to a server. */
 final class RespClient implements AutoCloseable {
-    /** Error in the place of the server's, which is that of Redis and speaks of HELLO. */
+    /** Replaces the server's NOAUTH error, which copies Redis and confusingly mentions HELLO. */
     private static final String NO_PASSWORD =
             "NOAUTH the server requires a password: set "
                     + Credentials.VARIABLE
                     + ", and add --user for a user other than default";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
     private final RespConnection connection;
     private final int partitionCount;
 
-    /** Connects and says HELLO. */
     RespClient(RemoteServer server) throws IOException {
-        this(server, PATIENCE);
+        this(server, DEFAULT_TIMEOUT);
     }
 
     /**
-     * Connects and says HELLO.
+     * Connects and logs in.
      *
-     * @param patience longest time to connect, and to wait for each reply
+     * @param timeout the timeout for connecting and for each reply
      */
-    RespClient(RemoteServer server, Duration patience) throws IOException {
+    RespClient(RemoteServer server, Duration timeout) throws IOException {
         Socket socket = new Socket();
         try {
-            Socket secured = server.connect(socket, Math.toIntExact(patience.toMillis()));
+            Socket secured = server.connect(socket, Math.toIntExact(timeout.toMillis()));
             connection = new RespConnection(socket, secured);
             partitionCount = hello(server);
         } catch (IOException | RuntimeException e) {
@@ -49,7 +48,7 @@ final class RespClient implements AutoCloseable {
     private int hello(RemoteServer server) throws IOException {
         try {
             RespValue reply = call(server.credentials().hello());
-            if (reply instanceof RespValue.Failed refusal && refusal.code().equals("NOAUTH")) {
+            if (reply instanceof RespValue.Failed error && error.code().equals("NOAUTH")) {
                 reply = new RespValue.Failed(NO_PASSWORD);
             }
             return Math.toIntExact(reply.asDictionary().number("num_partitions"));
@@ -62,7 +61,6 @@ final class RespClient implements AutoCloseable {
         }
     }
 
-    /** Number of the server's partitions; their ids begin with 0. */
     int partitionCount() {
         return partitionCount;
     }
@@ -77,9 +75,8 @@ final class RespClient implements AutoCloseable {
     }
 
     /**
-     * Sends commands without waiting in between and returns their replies in the same order. A
-     * thread of its own sends them: if nobody read meanwhile, both sides could wait for each
-     * other's full buffers.
+     * Pipelines commands and returns their replies in order. A separate thread sends the commands,
+     * because client and server could deadlock on full buffers if replies were not read meanwhile.
      */
     List<RespValue> callAll(List<List<Object>> commands) throws IOException {
         Thread sender = Thread.ofVirtual().start(() -> sendAll(commands));
@@ -104,7 +101,7 @@ final class RespClient implements AutoCloseable {
             }
             connection.flush();
         } catch (IOException _) {
-            close(); // the reader notices this
+            close(); // makes the reading thread fail
         }
     }
 

@@ -4,7 +4,7 @@ import io.sierra.server.config.HostAndPort;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converts the address of a server from the command line. */
+/** Parses a {@code HOST:PORT} command-line argument. */
 public final class ServerAddress implements ITypeConverter<HostAndPort> {
     static final HostAndPort DEFAULT = new HostAndPort("127.0.0.1", 9090);
 

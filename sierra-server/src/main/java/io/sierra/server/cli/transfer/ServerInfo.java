@@ -5,24 +5,24 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Sends a single command, such as INFO, to a server. */
+/** Runs a single command, such as INFO, over a short-lived connection. */
 public final class ServerInfo {
     private ServerInfo() {}
 
     /**
-     * The text of a section.
+     * Returns one section of the server's INFO reply.
      *
-     * @param patience longest time to connect, and to wait for each reply
+     * @param timeout the timeout for connecting and for each reply
      */
-    public static String section(RemoteServer server, String name, Duration patience)
+    public static String section(RemoteServer server, String name, Duration timeout)
             throws IOException {
-        return ask(server, patience, "INFO", name);
+        return ask(server, timeout, "INFO", name);
     }
 
-    /** The reply to a command as a list; otherwise the same as {@link #ask}. */
-    public static List<RespValue> list(RemoteServer server, Duration patience, Object... command)
+    /** Like {@link #ask}, for a command that returns an array. */
+    public static List<RespValue> list(RemoteServer server, Duration timeout, Object... command)
             throws IOException {
-        try (RespClient client = new RespClient(server, patience)) {
+        try (RespClient client = new RespClient(server, timeout)) {
             return switch (client.call(command)) {
                 case RespValue.Array(List<RespValue> elements) -> elements;
                 case RespValue other -> throw RespValue.unexpected(other);
@@ -31,14 +31,14 @@ public final class ServerInfo {
     }
 
     /**
-     * The reply to a command as text.
+     * Runs a command and returns its reply as text.
      *
-     * @param patience longest time to connect, and to wait for each reply
-     * @throws IOException if the reply is an error, with its text
+     * @param timeout the timeout for connecting and for each reply
+     * @throws IOException if the connection fails or the reply is an error
      */
-    public static String ask(RemoteServer server, Duration patience, Object... command)
+    public static String ask(RemoteServer server, Duration timeout, Object... command)
             throws IOException {
-        try (RespClient client = new RespClient(server, patience)) {
+        try (RespClient client = new RespClient(server, timeout)) {
             return switch (client.call(command)) {
                 case RespValue.Text text -> text.toString();
                 case RespValue other -> throw RespValue.unexpected(other);

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Options for the server at {@code --address}, named as in redis-cli. */
+/** The login and TLS options that accompany {@code --address}, named as in redis-cli. */
 public final class ServerOptions {
     @Option(
             names = "--user",
@@ -46,7 +46,7 @@ public final class ServerOptions {
                             + " file.")
     private @Nullable Path key;
 
-    /** Whether any of these options is given. */
+    /** Returns true if any login or TLS option was given. */
     public boolean areUsed() {
         return user != null || usesTls();
     }
@@ -56,9 +56,9 @@ public final class ServerOptions {
     }
 
     /**
-     * The server at an address, with these options.
+     * Combines these options with a server address.
      *
-     * @throws CommandFailedException if a file is not what it should be; says which and why
+     * @throws CommandFailedException if a certificate or key file is missing or invalid
      */
     public RemoteServer at(HostAndPort address) {
         return new RemoteServer(address, Credentials.of(user, System.getenv()), tls());

@@ -8,21 +8,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of a snapshot stream.
+ * An import line that belongs to a snapshot stream.
  *
- * @param base the stream whose state it holds
+ * @param base the stream whose state the snapshot holds
  * @param coveredVersion last version of {@code base} that the state includes, or {@link #UNKNOWN}
  */
 record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
-    /** The covered version of a snapshot that is erased or has another format. */
+    /** The covered version of a snapshot that is erased or has an unknown format. */
     static final long UNKNOWN = Long.MIN_VALUE;
 
     private static final Pattern VERSION =
             Pattern.compile("\"" + SnapshotStreams.VERSION_FIELD + "\"\\s*:\\s*\"?(-?\\d+)");
 
-    /** Returns null for a line of any other stream. */
+    /** Returns the line as a snapshot, or null if it is not in a snapshot stream. */
     static @Nullable SnapshotLine of(EventLine line) {
-        StreamRef base = StreamRef.namesSnapshots(line.stream()) ? StreamRef.of(line).base() : null;
+        StreamRef base =
+                StreamRef.isSnapshotStream(line.stream()) ? StreamRef.of(line).base() : null;
         return base == null ? null : new SnapshotLine(line, base, versionIn(line.metadata()));
     }
 
@@ -35,14 +36,16 @@ record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
         return coveredVersion != UNKNOWN;
     }
 
-    /** Returns the line with another covered version, or null if its metadata has none. */
+    /**
+     * Returns the line with a new covered version, or null if its metadata has no version field.
+     */
     @Nullable EventLine covering(long version) {
         String text = new String(line.metadata(), ISO_8859_1);
         for (Matcher field = VERSION.matcher(text); field.find(); ) {
             byte[] metadata =
                     (text.substring(0, field.start(1)) + version + text.substring(field.end(1)))
                             .getBytes(ISO_8859_1);
-            if (versionIn(metadata) == version) { // otherwise the field was a nested one
+            if (versionIn(metadata) == version) { // otherwise the match was a nested field
                 return line.withMetadata(metadata);
             }
         }

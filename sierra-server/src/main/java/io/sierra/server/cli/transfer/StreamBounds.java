@@ -8,18 +8,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The versions that a stream has on the server.
+ * The range of versions that a stream has on the server.
  *
- * @param begins version after the stream's last deletion, or 0
- * @param first version of the oldest event, or {@code last + 1} if there is none
+ * @param begins the version after the stream's last deletion, or 0
+ * @param first the version of the oldest event, or {@code last + 1} if there is none
  * @param last the last version that was assigned, or -1
  */
 record StreamBounds(long begins, long first, long last) {
-    /** Whether events can expire in the store. Assumes that they can if the server does not say. */
+    /** Returns true if events can expire in the store, or if the server withholds the answer. */
     static boolean canExpire(RespClient client) throws IOException {
         RespValue reply = client.call("ESLIFE", "any");
-        return reply instanceof RespValue.Dictionary life
-                ? life.get("can_expire").equals(new RespValue.Bool(true))
+        return reply instanceof RespValue.Dictionary fields
+                ? fields.get("can_expire").equals(new RespValue.Bool(true))
                 : !isUnknownCommand(reply);
     }
 
@@ -39,18 +39,20 @@ record StreamBounds(long begins, long first, long last) {
 
     private static StreamBounds read(RespValue reply, StreamRef stream, RespClient client)
             throws IOException {
-        if (reply instanceof RespValue.Dictionary life) {
-            long last = versionOr(life.get("last_version"), -1);
+        if (reply instanceof RespValue.Dictionary fields) {
+            long last = versionOr(fields.get("last_version"), -1);
             return new StreamBounds(
-                    life.number("begins"), versionOr(life.get("first_version"), last + 1), last);
+                    fields.number("begins"),
+                    versionOr(fields.get("first_version"), last + 1),
+                    last);
         }
         // Older servers expire nothing. Without permission for ESLIFE, any event may have expired.
         long last = versionOr(client.call(stream.command("ESVER").toArray()), -1);
         return new StreamBounds(0, isUnknownCommand(reply) ? 0 : last + 1, last);
     }
 
-    private static long versionOr(RespValue version, long otherwise) throws IOException {
-        return version instanceof RespValue.Null ? otherwise : version.asNumber();
+    private static long versionOr(RespValue version, long fallback) throws IOException {
+        return version instanceof RespValue.Null ? fallback : version.asNumber();
     }
 
     private static boolean isUnknownCommand(RespValue reply) {
@@ -58,7 +60,7 @@ record StreamBounds(long begins, long first, long last) {
                 && failed.message().startsWith("ERR unknown command");
     }
 
-    /** Whether the stream has ever had an event. */
+    /** Returns true if the stream has ever had an event. */
     boolean exists() {
         return last >= 0;
     }

@@ -37,25 +37,25 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
         return more > 0 ? "%s%n  and %,d more".formatted(names, more) : names;
     }
 
-    /** Whether a name is that of an application's snapshot stream. */
-    static boolean namesSnapshots(String name) {
+    /** Returns true if the name is that of an application's snapshot stream. */
+    static boolean isSnapshotStream(String name) {
         return name.endsWith(Expiry.SNAPSHOTS_SUFFIX) && !name.startsWith("$");
     }
 
-    /** The stream whose snapshots this stream holds; null if it is not a snapshot stream. */
+    /** Returns the stream whose snapshots this stream holds, or null if it holds no snapshots. */
     @Nullable StreamRef base() {
         StreamId base = SnapshotStreams.baseOf(StreamId.of(name));
         return base == null ? null : new StreamRef(base.toString(), partitionKey);
     }
 
-    /** A 64-bit hash, for tables that have an entry for every stream of a file. */
+    /** Returns a 64-bit hash, for compact tables with an entry for every stream of a file. */
     long hash() {
-        long ofName = StreamId.of(name).defaultPartitionKey().leastSignificantBits();
-        return partitionKey == null ? ofName : 31 * ofName + partitionKey.hashCode();
+        long nameHash = StreamId.of(name).defaultPartitionKey().leastSignificantBits();
+        return partitionKey == null ? nameHash : 31 * nameHash + partitionKey.hashCode();
     }
 
     /** Reads the first page of the events in an inclusive range of versions. */
-    List<RespValue.Dictionary> firstPage(long first, long last, ServerLink link)
+    List<RespValue.Dictionary> firstPage(long first, long last, ReconnectingClient link)
             throws IOException {
         Object[] scan = command("ESCAN", first, last).toArray();
         return eventsOf(link.ask(client -> client.call(scan)));
@@ -78,7 +78,7 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
     List<Object> command(String command, Object... arguments) {
         List<Object> words = new ArrayList<>(List.of(command, name));
         words.addAll(List.of(arguments));
-        Batch.addOption(words, "PARTITION_KEY", partitionKey);
+        ImportBatch.addOption(words, "PARTITION_KEY", partitionKey);
         return words;
     }
 }

@@ -25,7 +25,7 @@ final class TempFile implements AutoCloseable {
                         StandardOpenOption.DELETE_ON_CLOSE);
     }
 
-    /** Adds advice to the failure to write a temporary file. */
+    /** Wraps a failure to write a temporary file in a message that suggests remedies. */
     static IOException failure(IOException cause) {
         return new IOException(
                 "cannot copy the input to a temporary file in %s (%s); import a regular file instead, or choose another directory with SIERRA_JAVA_OPTS=-Djava.io.tmpdir=DIR"
@@ -33,12 +33,12 @@ final class TempFile implements AutoCloseable {
                 cause);
     }
 
-    /** Writes to the file. The caller must not close the result. */
+    /** Returns a stream that writes to the file. The caller must not close it. */
     OutputStream output() {
         return Channels.newOutputStream(channel);
     }
 
-    /** Reads from the beginning. Closing the result leaves the file open. */
+    /** Returns a stream that reads from the beginning. Closing it leaves the file open. */
     InputStream input() throws IOException {
         return new FilterInputStream(Channels.newInputStream(channel.position(0))) {
             @Override

@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Unit of a timestamp given as a number since 1970. */
+/** The unit of a numeric Unix timestamp. */
 enum TimestampUnit {
     SECONDS("s", 3),
     MILLISECONDS("ms", 0),
@@ -16,7 +16,7 @@ enum TimestampUnit {
     private final String symbol;
     private final int powerOfTen;
 
-    /** Takes the power of ten that converts this unit to milliseconds. */
+    /** The power of ten converts this unit to milliseconds. */
     TimestampUnit(String symbol, int powerOfTen) {
         this.symbol = symbol;
         this.powerOfTen = powerOfTen;
@@ -32,7 +32,7 @@ enum TimestampUnit {
         return symbol;
     }
 
-    /** Converts a unit from the command line. */
+    /** Parses the argument of {@code --timestamps}. */
     static final class Converter implements ITypeConverter<TimestampUnit> {
         @Override
         public TimestampUnit convert(String text) {

@@ -3,11 +3,11 @@ package io.sierra.server.cli.transfer;
 import io.sierra.server.cli.tool.ToolCommand;
 import java.util.List;
 
-/** The subcommands that are clients of a server. */
+/** Factory for the {@code import} and {@code export} subcommands. */
 public final class TransferCommands {
     private TransferCommands() {}
 
-    /** Creates all of them, in the order of the help. */
+    /** Creates the subcommands in the order in which the help lists them. */
     public static List<ToolCommand> create() {
         return List.of(new ImportCommand(), new ExportCommand());
     }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands on events, against nodes that are one store. */
+/** Tests import, export, backup and the cluster subcommands against a real cluster. */
 @SystemTest
 final class ClusterToolsTest {
     private static final int STREAMS = 30;
@@ -57,7 +57,7 @@ final class ClusterToolsTest {
                 .contains("%,d new, 0 already there, 0 failed".formatted(events));
     }
 
-    /** Lines with partitions, sequences and versions. */
+    /** Exports all events through one node and returns the lines. */
     private List<String> export(RealCluster cluster, int node) throws IOException {
         Path file = home.resolve("export.jsonl");
         run("export", "--address", cluster.address(node), "-o", file.toString());
@@ -65,7 +65,7 @@ final class ClusterToolsTest {
     }
 
     @Test
-    void everyNode_exportsImportsAndBacksUpAll_thoughItHasSomeOfIt() throws Exception {
+    void anyNode_canExportImportAndBackUpAllPartitions() throws Exception {
         List<String> events;
         try (RealCluster cluster = new RealCluster(home.resolve("old"), 5, 3)) {
             cluster.startAll();
@@ -102,7 +102,7 @@ final class ClusterToolsTest {
                 .contains("contains backups made with --dir");
     }
 
-    /** Streams with a common tag share a key, which the backup has kept. */
+    /** Checks that streams with the same tag still share a partition key after the restore. */
     private static void appendTogether(RealCluster cluster) throws IOException {
         try (RespClient client = cluster.connect(2)) {
             client.call("MULTI");
@@ -113,7 +113,7 @@ final class ClusterToolsTest {
     }
 
     @Test
-    void resize_saysWhatIsNext_orWhyNot() throws Exception {
+    void resize_printsNextStep_orRejectsInvalidSize() throws Exception {
         try (RealCluster cluster = new RealCluster(home, 3, 2)) {
             cluster.startAll();
             String[] address = {"--address", cluster.address(1)};
@@ -136,7 +136,7 @@ final class ClusterToolsTest {
     }
 
     @Test
-    void resize_withoutThePassword_saysThatTheServerRefuses() throws Exception {
+    void resize_withoutPassword_reportsNoauth() throws Exception {
         try (RealServer server =
                 new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
             String address = "127.0.0.1:" + server.address().getPort();
@@ -150,7 +150,7 @@ final class ClusterToolsTest {
     }
 
     @Test
-    void status_afterAResize_saysWhatIsLeftOnANodeThatGoes() throws Exception {
+    void status_afterShrinking_warnsOfErasedDataOnRemovedNode() throws Exception {
         try (RealCluster cluster = new RealCluster(home, 3, 2)) {
             cluster.startAll();
             try (RespClient client = cluster.connect(0)) {
@@ -173,7 +173,7 @@ final class ClusterToolsTest {
         }
     }
 
-    /** The nodes tell each other of a new size within a moment. */
+    /** Polls the status, since a new cluster size takes a moment to propagate. */
     private void awaitStatus(String address, String expected) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         String status;
@@ -183,7 +183,7 @@ final class ClusterToolsTest {
         assertThat(status).contains(expected);
     }
 
-    /** Appends until it is to stop; notes acknowledged events. */
+    /** Starts a thread that appends until {@link #stopped} and records acknowledged payloads. */
     private Thread load(RealCluster cluster, int node, List<String> acknowledged) {
         return Thread.ofPlatform()
                 .uncaughtExceptionHandler((_, e) -> problems.add(e))
@@ -204,7 +204,7 @@ final class ClusterToolsTest {
     }
 
     @Test
-    void backupUnderLoad_hasAllThatWasAcknowledgedBefore() throws Exception {
+    void backupUnderLoad_containsAllPreviouslyAcknowledgedEvents() throws Exception {
         Set<String> before;
         try (RealCluster cluster = new RealCluster(home.resolve("old"), 3, 3)) {
             cluster.startAll();
@@ -248,7 +248,7 @@ final class ClusterToolsTest {
     }
 
     @Test
-    void lastNodeOfThree_goesOnAloneAndGrowsAgain() throws Exception {
+    void recover_rebuildsClusterFromLastSurvivingNode() throws Exception {
         try (RealCluster cluster = new RealCluster(home.resolve("nodes"), 3, 3)) {
             cluster.startAll();
             importEvents(cluster, 0, 200);

@@ -15,7 +15,7 @@ final class KeysCommandTest {
     @TempDir Path home;
 
     @Test
-    void keys_makesAFileAndSaysWhatItIsFor() {
+    void keys_createsFileAndPrintsInstructions() {
         Path file = home.resolve("cluster.keys");
 
         CommandRun run = CommandRun.of(home, "cluster", "keys", file.toString());
@@ -33,7 +33,7 @@ final class KeysCommandTest {
     }
 
     @Test
-    void keys_fileThatIsThere_isLeftAsItIs() throws IOException {
+    void keys_existingFile_isNotOverwritten() throws IOException {
         Path file = Files.writeString(home.resolve("cluster.keys"), "in use");
 
         CommandRun run = CommandRun.of(home, "cluster", "keys", file.toString());
@@ -45,7 +45,7 @@ final class KeysCommandTest {
     }
 
     @Test
-    void keys_directoryThatIsNot_isToldInOneLine() {
+    void keys_missingDirectory_failsWithOneLineError() {
         Path file = home.resolve("none/cluster.keys");
 
         CommandRun run = CommandRun.of(home, "cluster", "keys", file.toString());
@@ -61,7 +61,7 @@ final class KeysCommandTest {
     }
 
     @Test
-    void cluster_withoutACommand_isWrongUsage() {
+    void cluster_withoutSubcommand_isUsageError() {
         assertThat(CommandRun.of(home, "cluster"))
                 .isEqualTo(
                         new CommandRun(

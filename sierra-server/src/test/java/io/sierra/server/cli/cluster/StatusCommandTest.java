@@ -30,24 +30,24 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The command against two servers whose nodes say that they belong to a cluster. */
+/** Tests {@code cluster status} against two servers whose fake nodes report a cluster state. */
 @IntegrationTest
 final class StatusCommandTest {
     @TempDir Path home;
     private final SomeCluster cluster = new SomeCluster();
-    private TestServer asked;
+    private TestServer seed;
     private TestServer other;
 
     @BeforeEach
     void start() throws IOException {
-        asked = new TestServer();
+        seed = new TestServer();
         other = new TestServer();
-        cluster.clientAddresses = List.of(addressOf(asked), addressOf(other), "");
+        cluster.clientAddresses = List.of(addressOf(seed), addressOf(other), "");
     }
 
     @AfterEach
     void stop() {
-        asked.close();
+        seed.close();
         other.close();
     }
 
@@ -56,16 +56,16 @@ final class StatusCommandTest {
     }
 
     private CommandRun status(String... options) {
-        asked.node.join(cluster.status());
+        seed.node.join(cluster.status());
         return CommandRun.of(
                 home,
                 Stream.concat(
-                                Stream.of("cluster", "status", "--address", addressOf(asked)),
+                                Stream.of("cluster", "status", "--address", addressOf(seed)),
                                 Stream.of(options))
                         .toArray(String[]::new));
     }
 
-    /** Puts the other node at {@code lastIndex}. */
+    /** Makes the second node report {@code lastIndex} as the end of its logs. */
     private void otherAnswers(long lastIndex) {
         other.node.join(viewOf(1, lastIndex).status());
     }
@@ -78,7 +78,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_allWell_isOneScreenAndExitsWith0() {
+    void status_healthyCluster_printsSummaryAndExitsWith0() {
         otherAnswers(80);
 
         CommandRun run = status();
@@ -91,7 +91,7 @@ final class StatusCommandTest {
                         "",
                         "node state since address clients version free GB leads lag",
                         "0 up 2026-01-02T03:04:05Z 127.0.0.1:17090 "
-                                + addressOf(asked)
+                                + addressOf(seed)
                                 + " 1.2.3 120.5 2 0",
                         "1 up 2026-01-02T03:04:05Z 127.0.0.1:17091 "
                                 + addressOf(other)
@@ -105,26 +105,26 @@ final class StatusCommandTest {
         return new TestServer(s -> s.access = new AccessOptions("secret", null, null, true));
     }
 
-    /** The command reads the password from the process environment, which a test cannot set. */
+    /** Bypasses the command, which reads the password from the process environment. */
     private List<String> reasonAndWarningWith(String password) throws IOException {
-        asked.node.join(cluster.status());
-        Inquiry inquiry =
-                new Inquiry(
+        seed.node.join(cluster.status());
+        ClusterStatusClient client =
+                new ClusterStatusClient(
                         new RemoteServer(
-                                HostAndPort.parse(addressOf(asked)),
+                                HostAndPort.parse(addressOf(seed)),
                                 new Credentials(null, password),
                                 /* tls= */ null));
-        List<ClusterStatus> answers = inquiry.withOthers(inquiry.ask().orElseThrow());
+        List<ClusterStatus> statuses = client.queryAllNodes(client.query().orElseThrow());
         return List.of(
-                inquiry.nextRestart(answers, answers).reason(),
-                inquiry.passwordWarning().map(warning -> warning + "\n").orElse(""));
+                client.nextRestart(statuses, statuses).reason(),
+                client.passwordWarning().map(warning -> warning + "\n").orElse(""));
     }
 
     @Test
-    void status_passwordOnSomeNodes_warnsAndNamesTheRejection() throws IOException {
+    void status_passwordOnSomeNodes_warnsAndReportsAuthError() throws IOException {
         other.close();
         other = withPassword();
-        cluster.clientAddresses = List.of(addressOf(asked), addressOf(other), "");
+        cluster.clientAddresses = List.of(addressOf(seed), addressOf(other), "");
         otherAnswers(99);
         String warning =
                 "warning: a password is set on node 1 but not on node 0: set the same"
@@ -144,14 +144,14 @@ final class StatusCommandTest {
         assertThat(reasonAndWarningWith("wrong").getFirst())
                 .startsWith("node 1 rejected the request: WRONGPASS");
 
-        asked.close();
-        asked = withPassword();
-        cluster.clientAddresses = List.of(addressOf(asked), addressOf(other), "");
+        seed.close();
+        seed = withPassword();
+        cluster.clientAddresses = List.of(addressOf(seed), addressOf(other), "");
         assertThat(reasonAndWarningWith("secret").getLast()).isEmpty();
     }
 
     @Test
-    void status_nodesDown_namesWhatIsMissingAndExitsWith1() {
+    void status_nodesDown_listsAffectedPartitionsAndExitsWith1() {
         cluster.down = Set.of(1, 2);
         cluster.leaderChanges = 1_000_000;
 
@@ -167,7 +167,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_ofANodeWithEventsThatOthersHaveForgotten_namesThem() {
+    void status_conflictingEvents_areListed() {
         cluster.conflicts = List.of(new Conflict(3, 18, 20), new Conflict(5, 7, 7));
 
         CommandRun run = status();
@@ -182,7 +182,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_ofANodeThatGrows_namesWhatHasNotEnoughCopies() {
+    void status_underReplicatedPartitions_areListed() {
         cluster.voters = List.of(0, 1);
 
         CommandRun run = status();
@@ -192,7 +192,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_partitionsOnTheirWay_saysHowFarTheyAre() {
+    void status_movingPartitions_showsCopyProgress() {
         cluster.voters = List.of(0, 2);
         cluster.wanted = List.of(0, 1);
         otherAnswers(25);
@@ -205,7 +205,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_nodesWithOtherCounts_areNamed() {
+    void status_mismatchedNodeCount_isReported() {
         cluster.wantedNodes = List.of(3, 5, 3);
 
         assertThat(status().out())
@@ -216,7 +216,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_allWaitForNodes_namesThese() {
+    void status_movesWaitingForNodes_listsMissingNodes() {
         cluster.wantedNodes = List.of(5, 5, 5);
 
         assertThat(status().out())
@@ -225,7 +225,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_nodeOfAnOlderVersion_isNamed() {
+    void status_nodeWithOlderVersion_isReported() {
         cluster.protocols = List.of(4, 2, 2);
 
         assertThat(status().out())
@@ -237,7 +237,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_clockThatIsWrong_isNamed() {
+    void status_clockSkew_isReported() {
         cluster.clocksAhead = List.of(0L, -90_500L, 0L);
 
         assertThat(status().out())
@@ -245,7 +245,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_nodeWithOtherSettings_isNamedWithWhatDoesNotFit() {
+    void status_incompatibleNode_isReportedWithMismatchedSetting() {
         cluster.refusals = List.of("", "its segment.size_bytes is 1048576 and not 268435456", "");
 
         CommandRun run = status();
@@ -259,7 +259,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_nodeThatIsNotNeeded_mayBeStopped() {
+    void status_unusedNode_isReportedAsSafeToStop() {
         cluster.nodeCount = 2;
         cluster.wantedNodes = List.of(2, 2, 3);
         cluster.voters = List.of(0, 1);
@@ -269,15 +269,15 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_watch_endsWhenAllIsInItsPlace() throws Exception {
-        cluster.clientAddresses = List.of(addressOf(asked), "", "");
+    void status_watch_endsWhenPartitionMovesComplete() throws Exception {
+        cluster.clientAddresses = List.of(addressOf(seed), "", "");
         cluster.voters = List.of(0, 1);
         CompletableFuture<CommandRun> run = CompletableFuture.supplyAsync(() -> status("--watch"));
         assertThatThrownBy(() -> run.get(1_500, TimeUnit.MILLISECONDS))
                 .isInstanceOf(TimeoutException.class);
 
         cluster.voters = List.of(0, 1, 2);
-        asked.node.join(cluster.status());
+        seed.node.join(cluster.status());
 
         CommandRun ended = run.get(10, TimeUnit.SECONDS);
         assertThat(ended.exitCode()).isZero();
@@ -289,7 +289,7 @@ final class StatusCommandTest {
     @Test
     void status_wait_endsWhenTheNextNodeMayBeRestarted() throws Exception {
         try (TestServer third = new TestServer()) {
-            cluster.clientAddresses = List.of(addressOf(asked), addressOf(other), addressOf(third));
+            cluster.clientAddresses = List.of(addressOf(seed), addressOf(other), addressOf(third));
             otherAnswers(100);
             third.node.join(viewOf(2, 40).status());
             assertThat(status("--wait=0"))
@@ -305,7 +305,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_waitForWhatCannotCome_endsAtOnce() {
+    void status_wait_failsImmediatelyIfRestartCanNeverBeSafe() {
         cluster.copies = 2;
         assertThat(status("--wait").out())
                 .isEqualTo(
@@ -325,7 +325,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_notBegun_saysForWhomItWaits() {
+    void status_clusterNotFormed_listsAwaitedNodes() {
         cluster.waitsFor = List.of(1, 2);
 
         CommandRun run = status();
@@ -336,7 +336,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_json_hasAllOfIt() throws IOException {
+    void status_json_containsAllFields() throws IOException {
         otherAnswers(99);
 
         CommandRun run = status("--json");
@@ -362,13 +362,13 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_serverThatIsAlone_isWell() {
-        assertThat(CommandRun.of(home, "cluster", "status", "--address", addressOf(asked)))
+    void status_standaloneServer_exitsWith0() {
+        assertThat(CommandRun.of(home, "cluster", "status", "--address", addressOf(seed)))
                 .isEqualTo(
                         new CommandRun(
                                 0,
                                 "the server at %s is not part of a cluster: node.count is 1\n"
-                                        .formatted(addressOf(asked)),
+                                        .formatted(addressOf(seed)),
                                 ""));
     }
 

@@ -1,4 +1,4 @@
-/** Tests of the subcommands on a cluster. */
+/** Tests of the {@code sierradb cluster} subcommands. */
 @NullMarked
 package io.sierra.server.cli.cluster;
 

@@ -21,15 +21,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A partition as clients see it before and after {@code repair --accept-loss}. */
+/** Tests how clients see a corrupt partition before and after {@code repair --accept-loss}. */
 @Timeout(120)
 @IntegrationTest
 final class AcceptLossTest {
     private static final int EVENTS = 300;
     private static final int BUCKETS = 4;
     private static final int PARTITIONS = 32;
-    private static final long DAMAGE_START = 60_000;
-    private static final int DAMAGE_BYTES = 5_000;
+    private static final long CORRUPTION_START = 60_000;
+    private static final int CORRUPTION_BYTES = 5_000;
 
     private static final UUID KEY =
             new UUID(
@@ -43,8 +43,8 @@ final class AcceptLossTest {
     private final List<String> ids = new ArrayList<>();
 
     @Test
-    void damagedPartition_isServedAgainWithoutWhatIsLost() throws IOException {
-        fillAndDamage();
+    void corruptPartition_comesBackOnlineWithoutLostEvents() throws IOException {
+        fillAndCorrupt();
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);
                 RespClient client = connect(server)) {
             assertThat(call(client, "EPSCAN", partition(), "-", "+").text()).contains("is offline");
@@ -81,7 +81,7 @@ final class AcceptLossTest {
             for (Long sequence : lost) {
                 assertThat(call(client, "EGET", ids.get(sequence.intValue())).isNull()).isTrue();
             }
-            // Streams s and t take turns: each version is half of the sequence.
+            // Streams s and t alternate, so each version is half of the sequence.
             List<Long> versions = scan(client, "stream_version", "ESCAN", "s");
             assertThat(versions)
                     .containsExactlyElementsOf(
@@ -89,11 +89,11 @@ final class AcceptLossTest {
             assertThat(call(client, "XLEN", "s").number()).isEqualTo(versions.size());
             assertThat(call(client, "ECOUNT", "PREFIX", "s").get("events").number())
                     .isEqualTo(versions.size());
-            follow(server, sequences, versions, lost.getFirst());
+            assertSubscriptionsSkipGap(server, sequences, versions, lost.getFirst());
         }
     }
 
-    private void fillAndDamage() throws IOException {
+    private void fillAndCorrupt() throws IOException {
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);
                 RespClient client = connect(server)) {
             for (int i = 0; i < EVENTS; i++) {
@@ -103,27 +103,27 @@ final class AcceptLossTest {
         }
         try (RandomAccessFile file =
                 new RandomAccessFile(directory.resolve(SEGMENT + "data.evts").toFile(), "rw")) {
-            file.seek(DAMAGE_START);
-            file.write(new byte[DAMAGE_BYTES]);
+            file.seek(CORRUPTION_START);
+            file.write(new byte[CORRUPTION_BYTES]);
         }
         try (Stream<Path> files = Files.list(directory.resolve(SEGMENT))) {
             for (Path index : files.filter(f -> f.toString().endsWith("idx")).toList()) {
-                Files.delete(index); // makes the server read the segment
+                Files.delete(index); // forces the server to read the segment
             }
         }
     }
 
-    /** A hole neither ends a subscription nor stalls it. */
-    private static void follow(
+    /** Checks that a gap of lost events neither ends nor stalls a subscription. */
+    private static void assertSubscriptionsSkipGap(
             RealServer server, List<Long> sequences, List<Long> versions, long firstLost)
             throws IOException {
         try (RespClient partition = connect(server);
                 RespClient stream = connect(server);
-                RespClient inTheHole = connect(server);
+                RespClient fromGap = connect(server);
                 RespClient writer = connect(server)) {
             subscribe(partition, "EPSUB", partition(), "FROM", "0", "WINDOW", "10000");
             subscribe(stream, "ESUB", "s", "FROM", "0", "WINDOW", "10000");
-            subscribe(inTheHole, "EPSUB", partition(), "FROM", Long.toString(firstLost));
+            subscribe(fromGap, "EPSUB", partition(), "FROM", Long.toString(firstLost));
             for (Long sequence : sequences) {
                 assertThat(nextEvent(partition).get("partition_sequence").number())
                         .isEqualTo(sequence);
@@ -131,8 +131,8 @@ final class AcceptLossTest {
             for (Long version : versions) {
                 assertThat(nextEvent(stream).get("stream_version").number()).isEqualTo(version);
             }
-            long behind = sequences.stream().filter(n -> n > firstLost).findFirst().orElseThrow();
-            assertThat(nextEvent(inTheHole).get("partition_sequence").number()).isEqualTo(behind);
+            long firstAfterGap = sequences.stream().filter(n -> n > firstLost).findFirst().orElseThrow();
+            assertThat(nextEvent(fromGap).get("partition_sequence").number()).isEqualTo(firstAfterGap);
             assertThat(append(writer, "s").get("partition_sequence").number()).isEqualTo(EVENTS);
             assertThat(nextEvent(partition).get("partition_sequence").number()).isEqualTo(EVENTS);
             assertThat(nextEvent(stream).get("stream_version").number()).isEqualTo(EVENTS / 2);
@@ -147,10 +147,10 @@ final class AcceptLossTest {
 
     private static void subscribe(RespClient client, String... words) throws IOException {
         assertThat(call(client, words).isError()).isFalse();
-        Reply.read(client); // the confirmation
+        Reply.read(client); // the subscription confirmation
     }
 
-    /** A field of all events, page by page. */
+    /** Pages through a stream or partition and returns one numeric field of each event. */
     private static List<Long> scan(RespClient client, String field, String command, String of)
             throws IOException {
         List<Long> numbers = new ArrayList<>();

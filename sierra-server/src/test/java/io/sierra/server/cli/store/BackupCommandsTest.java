@@ -15,15 +15,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code backup} and {@code restore}: what they print, and their exit codes. */
+/** Tests the output and exit codes of {@code backup} and {@code restore}. */
 @IntegrationTest
 final class BackupCommandsTest {
     @TempDir private Path home;
-    private FilledStore filled;
+    private FilledStoreFixture filled;
 
     @BeforeEach
     void fill() throws IOException {
-        filled = FilledStore.in(home.resolve("data"));
+        filled = FilledStoreFixture.in(home.resolve("data"));
     }
 
     private CommandRun run(String... arguments) {
@@ -31,12 +31,12 @@ final class BackupCommandsTest {
     }
 
     @Test
-    void damagedStore_isToldByBackupAndByRestore() throws IOException {
+    void corruptStore_isReportedByBackupAndRestore() throws IOException {
         int last = 0;
         while (Files.exists(filled.segment(0, last + 1))) {
             last++;
         }
-        FilledStore.flip(filled.segment(0, last), 100); // in the checkpoint of the open segment
+        FilledStoreFixture.flip(filled.segment(0, last), 100); // in the checkpoint of the open segment
 
         CommandRun made = run("backup", "target", "--dir", "data");
         assertThat(made.exitCode()).isEqualTo(1);
@@ -49,7 +49,7 @@ final class BackupCommandsTest {
     }
 
     @Test
-    void backup_intoTargetOfTheOtherMethod_namesTheCause() throws IOException {
+    void backup_mixingDirAndAddressInOneTarget_isRejected() throws IOException {
         try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("live"))) {
             String address = "127.0.0.1:" + server.address().getPort();
             assertThat(run("backup", "files", "--dir", "live").exitCode()).isZero();
@@ -87,7 +87,7 @@ final class BackupCommandsTest {
     }
 
     @Test
-    void completeBackup_isNotedForTheServer() {
+    void successfulBackup_recordsItsTimeInTheStore() {
         Instant before = Instant.now();
 
         assertThat(run("backup", "target", "--dir", "data").exitCode()).isZero();
@@ -97,7 +97,7 @@ final class BackupCommandsTest {
     }
 
     @Test
-    void wrongArguments_areNamed() {
+    void invalidArguments_areReported() {
         assertThat(run("backup").err()).contains("missing required parameter: 'TARGET'");
         assertThat(run("backup", "target", "--keep", "0").err())
                 .contains("--keep must be at least 1");

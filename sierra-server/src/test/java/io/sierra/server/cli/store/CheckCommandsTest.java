@@ -16,15 +16,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code verify} and {@code scrub} on files on a disk. */
+/** Tests {@code verify} and {@code scrub} on a store on disk. */
 @IntegrationTest
 final class CheckCommandsTest {
     @TempDir private Path home;
-    private SmallStore small;
+    private SmallStoreFixture small;
 
     @BeforeEach
     void fill() throws IOException {
-        small = SmallStore.in(home.resolve("data"));
+        small = SmallStoreFixture.in(home.resolve("data"));
     }
 
     private CommandRun run(String command, String... options) {
@@ -32,7 +32,7 @@ final class CheckCommandsTest {
     }
 
     @Test
-    void wholeStore_isFine() {
+    void intactStore_passesVerifyAndScrub() {
         CommandRun verified = run("verify");
 
         assertThat(verified.exitCode()).isZero();
@@ -41,7 +41,7 @@ final class CheckCommandsTest {
     }
 
     @Test
-    void directory_isThatOfTheServer() {
+    void dataDirectory_defaultsToServerSetting() {
         CommandRun verified =
                 CommandRun.of(home, Map.of("SIERRA_DIR", small.directory().toString()), "verify");
 
@@ -49,17 +49,17 @@ final class CheckCommandsTest {
     }
 
     @Test
-    void storeThatIsOpen_isCheckedToo() throws IOException {
+    void openStore_canBeVerified() throws IOException {
         try (EventStore store = small.open()) {
-            SmallStore.append(store, 1);
+            SmallStoreFixture.append(store, 1);
             assertThat(run("verify").out()).contains(" 61 events, ");
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"verify", "scrub"})
-    void damage_isNamed(String command) throws IOException {
-        small.damage();
+    void corruption_isReportedWithFileAndLostEvents(String command) throws IOException {
+        small.corrupt();
         CommandRun verified = run(command);
 
         assertThat(verified.exitCode()).isEqualTo(1);
@@ -70,8 +70,8 @@ final class CheckCommandsTest {
     }
 
     @Test
-    void versionsOfStreams_areNamedUnderTheDamage() throws IOException {
-        small.damage();
+    void corruption_listsLostStreamVersions() throws IOException {
+        small.corrupt();
 
         assertThat(run("verify").out())
                 .containsPattern(
@@ -79,14 +79,14 @@ final class CheckCommandsTest {
     }
 
     @Test
-    void json_isForPrograms() throws IOException {
-        small.damage();
+    void jsonOutput_describesFindings() throws IOException {
+        small.corrupt();
         CommandRun verified = run("verify", "--json");
         JsonNode report = new ObjectMapper().readTree(verified.out());
 
         assertThat(verified.exitCode()).isEqualTo(1);
         assertThat(report.at("/clean").asBoolean()).isFalse();
-        assertThat(report.at("/checked/events").asInt()).isEqualTo(SmallStore.EVENTS - 1);
+        assertThat(report.at("/checked/events").asInt()).isEqualTo(SmallStoreFixture.EVENTS - 1);
         JsonNode finding = report.at("/findings/0");
         assertThat(finding.at("/kind").asText()).isEqualTo("DATA");
         assertThat(finding.at("/file").asText()).isEqualTo(small.firstSegment().toString());
@@ -95,7 +95,7 @@ final class CheckCommandsTest {
     }
 
     @Test
-    void whatCannotRun_saysWhy() {
+    void missingDirectoryOrInvalidUsage_hasDistinctExitCode() {
         Path none = home.resolve("none");
         CommandRun verified = CommandRun.of(home, "verify", "--dir", none.toString());
 
@@ -108,7 +108,7 @@ final class CheckCommandsTest {
 
     /** 60 events of 10,000 bytes make about 600,000 bytes in sealed segments. */
     @Test
-    void scrub_isAsSlowAsItIsTold() {
+    void scrub_respectsRateLimit() {
         long start = System.nanoTime();
         CommandRun scrubbed = run("scrub", "--bytes-per-second", "1MB");
 

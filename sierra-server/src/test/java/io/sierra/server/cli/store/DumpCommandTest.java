@@ -29,16 +29,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code dump} shows what is on the disk, and what does not verify. */
+/** Tests that {@code dump} prints the contents of segments and marks corruption. */
 @IntegrationTest
-final class DumpCommandTest extends FilledStoreTest {
+final class DumpCommandTest extends FilledStoreTestBase {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private CommandRun run(String... options) {
         return runOnStore("dump", options);
     }
 
-    /** Output with {@code --json}, an object a line. */
+    /** Runs {@code dump --json}, checks the exit code and parses each output line. */
     private List<JsonNode> lines(int exitCode, String... options) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--json"));
         arguments.addAll(List.of(options));
@@ -81,7 +81,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void rangeOfAPartition_hasBothItsEnds() throws IOException {
+    void partitionRange_includesBothEnds() throws IOException {
         String partition = String.valueOf(usedPartition());
         long last = filled.eventsOf(usedPartition()) - 1L;
 
@@ -124,19 +124,19 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void streamWithATag_isFoundWithoutItsKey() throws IOException {
+    void taggedStream_isFoundWithoutPartitionKey() throws IOException {
         try (EventStore store = filled.open()) {
-            FilledStore.append(store, "{größe-1}:客户");
+            FilledStoreFixture.append(store, "{größe-1}:客户");
         }
         assertThat(lines(0, "--stream", "{größe-1}:客户")).hasSize(1);
     }
 
     @Test
-    void streamWhoseIndexIsLost_isPrintedNonetheless() throws IOException {
+    void streamWithCorruptIndexes_isStillPrinted() throws IOException {
         unmerge();
         for (int segment = 0; segment < 5; segment++) {
             for (int bucket = 0; bucket < 2; bucket++) {
-                FilledStore.flip(filled.indexOf(bucket, segment).getFirst(), 20);
+                FilledStoreFixture.flip(filled.indexOf(bucket, segment).getFirst(), 20);
                 Files.delete(filled.indexOf(bucket, segment).getLast());
             }
         }
@@ -145,7 +145,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void bucket_isPrintedByFrames() throws IOException {
+    void bucket_isPrintedAsFrames() throws IOException {
         long events = 0;
         for (int bucket = 0; bucket < 2; bucket++) {
             List<JsonNode> lines = lines(0, "--bucket", "" + bucket);
@@ -159,7 +159,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void rangeOfASegment_isOfOffsets() throws IOException {
+    void segmentRange_selectsByFileOffset() throws IOException {
         List<Long> all =
                 longs("offset", ofType("frame", lines(0, "--bucket", "0", "--segment", "1")));
         List<JsonNode> some =
@@ -178,7 +178,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void forImport_eventsAreLinesThatImportReads() throws IOException {
+    void forImport_printsImportFormat() throws IOException {
         JsonNode line = lines(0, "--stream", "stream-0", "--to", "0", "--for-import").getFirst();
 
         assertThat(line.properties().stream().map(Map.Entry::getKey))
@@ -195,7 +195,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void event_isPrintedWithAllItHas() throws IOException {
+    void event_isPrintedWithNamePayloadAndMetadata() throws IOException {
         JsonNode event = lines(0, "--stream", "stream-0", "--to", "0").getFirst();
 
         assertThat(event.at("/name").asText()).isEqualTo("Happened");
@@ -207,7 +207,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void fileWithoutAStore_isPrinted() throws IOException {
+    void fileOutsideAStore_isPrinted() throws IOException {
         Path copy = home.resolve("copy.evts");
         Files.copy(filled.segment(0, 3), copy);
         List<JsonNode> lines = lines(0, "copy.evts");
@@ -223,7 +223,7 @@ final class DumpCommandTest extends FilledStoreTest {
 
     /** A backup of an open segment ends with its last entry, not with a durable end. */
     @Test
-    void fileOfABackup_isWhole() throws IOException {
+    void backupOfOpenSegment_isNotReportedAsCorrupt() throws IOException {
         Path copy = home.resolve("copy.evts");
         Files.copy(filled.segment(0, 3), copy);
         List<Long> offsets = longs("offset", ofType("frame", lines(0, "copy.evts")));
@@ -238,7 +238,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void fileThatIsNoSegment_isRefused() throws IOException {
+    void nonSegmentFile_isRejected() throws IOException {
         Files.writeString(home.resolve("letter"), "Dear Sir or Madam,\n".repeat(20));
 
         assertThat(run("letter").exitCode()).isEqualTo(1);
@@ -247,7 +247,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void damage_isPrintedWhateverIsAskedFor() throws IOException {
+    void corruption_isPrintedForBucketAndPartitionDumps() throws IOException {
         int partition = usedPartition();
         int bucket =
                 lines(0, "--partition", "" + partition)
@@ -261,7 +261,7 @@ final class DumpCommandTest extends FilledStoreTest {
                 ofType("frame", lines(0, "--bucket", "" + bucket, "--segment", "2"));
         long lost = frames.get(3).at("/offset").asLong();
         long next = frames.get(4).at("/offset").asLong();
-        FilledStore.flip(filled.segment(bucket, 2), (int) lost + 300);
+        FilledStoreFixture.flip(filled.segment(bucket, 2), (int) lost + 300);
 
         List<JsonNode> lines = lines(1, "--bucket", "" + bucket, "--segment", "2");
         JsonNode damage = ofType("damage", lines).getFirst();
@@ -277,7 +277,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void missingSegment_isPrinted() throws IOException {
+    void missingSegment_isReported() throws IOException {
         Files.delete(filled.segment(0, 1));
 
         assertThat(ofType("missing", lines(1, "--bucket", "0"))).hasSize(1);
@@ -285,7 +285,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void storeThatIsOpen_isPrintedToo() throws IOException {
+    void openStore_canBeDumped() throws IOException {
         try (EventStore store = filled.open()) {
             int partition = filled.append(store).partitionId();
             assertThat(lines(0, "--partition", "" + partition)).hasSize(filled.eventsOf(partition));
@@ -293,7 +293,7 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void progress_isThatOfTheBytesToBeRead() throws IOException {
+    void progress_tracksBytesReadUpTo100Percent() throws IOException {
         StringWriter err = new StringWriter();
         AtomicLong clock = new AtomicLong();
         Progress progress =
@@ -302,10 +302,10 @@ final class DumpCommandTest extends FilledStoreTest {
                         Progress.Unit.BYTES,
                         () -> true,
                         () -> clock.addAndGet(TimeUnit.MINUTES.toNanos(1)));
-        Dump dump =
-                new Dump(
+        SegmentDumper dump =
+                new SegmentDumper(
                         new TextFramePrinter(new PrintWriter(Writer.nullWriter())),
-                        new Dump.Range(0, Long.MAX_VALUE),
+                        new SegmentDumper.Range(0, Long.MAX_VALUE),
                         /* withEvents= */ false,
                         new ReadProgress(progress));
         try (StoreFiles store = StoreFiles.open(Path.of(filled.directory()))) {
@@ -334,7 +334,7 @@ final class DumpCommandTest extends FilledStoreTest {
                     --bucket 0 --from -5            | --from must be 0 or more, not -5
                     --bucket 0 --from 5 --to 4      | --to must be 5 or more, not 4
                     """)
-    void wrongArguments_areNamed(String options, String message) {
+    void invalidArguments_areReported(String options, String message) {
         CommandRun run = run(options.split(" "));
 
         assertThat(run.exitCode()).isEqualTo(2);
@@ -342,14 +342,14 @@ final class DumpCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void segmentThatIsNotThere_isNamed() {
+    void segmentNumberOutOfRange_isReported() {
         assertThat(run("--bucket", "0", "--segment", "999").err())
                 .containsPattern("bucket 0 has no segment 999, only 0 to \\d+");
     }
 
-    /** A segment that begins with the last sequence asked for is not skipped. */
+    /** A segment that starts with the last requested sequence must not be skipped. */
     @Test
-    void rangeThatEndsWithTheFirstSequenceOfASegment_hasIt() throws IOException {
+    void rangeEndingAtStartOfSegment_includesThatEvent() throws IOException {
         int found = 0;
         try (StoreFiles store = StoreFiles.open(Path.of(filled.directory()))) {
             for (SegmentFile segment : store.segments(0)) {

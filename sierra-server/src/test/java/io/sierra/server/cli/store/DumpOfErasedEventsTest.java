@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code dump} of erased events that compaction has not removed yet. */
+/** Tests that {@code dump} hides erased events that compaction has not removed yet. */
 @IntegrationTest
 final class DumpOfErasedEventsTest {
     private static final StoreOptions OPTIONS =
@@ -110,7 +110,7 @@ final class DumpOfErasedEventsTest {
     }
 
     @Test
-    void archivedFile_getsTheTombstonesOfItsStore() throws IOException {
+    void fileInColdStorage_isFilteredByItsStoresTombstones() throws IOException {
         Path archive = Files.createDirectory(home.resolve("archive"));
         Files.createFile(archive.resolve(Archiver.MARKER));
         Device device = FileDevice.open(home.resolve("data"));
@@ -142,7 +142,7 @@ final class DumpOfErasedEventsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"mistyped", "other"})
-    void fileWithAWrongDirectory_isRejected(String directory) throws IOException {
+    void fileNotFromTheGivenStore_isRejected(String directory) throws IOException {
         for (String name : List.of("data", "other")) {
             try (EventStore store = EventStore.open(home.resolve(name), OPTIONS)) {
                 store.append(KEY, event(USER, "secret".getBytes(UTF_8)));

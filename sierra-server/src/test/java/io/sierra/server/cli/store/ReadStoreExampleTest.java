@@ -31,8 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * {@code docs/examples/read_store.py}, which is written from docs/internals/file-format.md alone,
- * reads what the store has written.
+ * Tests that {@code docs/examples/read_store.py}, which was written from docs/internals/file-format.md alone, can read the files of a real store.
  */
 @SystemTest
 final class ReadStoreExampleTest {
@@ -41,7 +40,7 @@ final class ReadStoreExampleTest {
     private static final String TAGGED = "ä{größe}:客户";
 
     @TempDir private Path home;
-    private SmallStore small;
+    private SmallStoreFixture small;
     private List<String> stored;
 
     @BeforeAll
@@ -51,12 +50,12 @@ final class ReadStoreExampleTest {
 
     @BeforeEach
     void fill() throws IOException {
-        small = SmallStore.in(home.resolve("data"));
-        try (EventStore store = small.open()) { // makes the indexes that are still missing
+        small = SmallStoreFixture.in(home.resolve("data"));
+        try (EventStore store = small.open()) { // builds any missing indexes
             appendTransaction(store);
             stored = stored(store);
         }
-        assertThat(stored).hasSize(SmallStore.EVENTS + 2);
+        assertThat(stored).hasSize(SmallStoreFixture.EVENTS + 2);
         assertThat(lastSegment()).isPositive();
     }
 
@@ -91,20 +90,20 @@ final class ReadStoreExampleTest {
     }
 
     @Test
-    void events_arePrintedAsTheyAreStored() throws Exception {
+    void printsAllStoredEvents() throws Exception {
         assertThat(printed()).isEqualTo(stored);
     }
 
     @Test
-    void eventsOfOneStream_areFoundByItsKey() throws Exception {
+    void streamArgument_printsOnlyThatStream() throws Exception {
         assertThat(printed(TAGGED)).hasSize(2).allMatch(line -> line.contains(TAGGED));
         assertThat(printed("größe")).isEmpty();
     }
 
     @Test
-    void eventsOfAnOpenStore_arePrintedToo() throws Exception {
+    void openStore_canBeRead() throws Exception {
         try (EventStore store = small.open()) {
-            SmallStore.append(store, 0);
+            SmallStoreFixture.append(store, 0);
             assertThat(printed()).hasSize(stored.size() + 1).isEqualTo(stored(store));
         }
     }
@@ -120,7 +119,7 @@ final class ReadStoreExampleTest {
     }
 
     @Test
-    void expiredEvents_areLeftOut_beforeAndAfterTheyLeaveTheFiles() throws Exception {
+    void expiredEvents_areOmitted_beforeAndAfterCompaction() throws Exception {
         small.expire();
         List<String> left;
         try (EventStore store = small.open()) {
@@ -131,7 +130,7 @@ final class ReadStoreExampleTest {
                 .noneMatch(line -> line.contains("stream-0"));
         assertThat(printed()).isEqualTo(left);
 
-        small.carryOutOrders();
+        small.awaitCompaction();
 
         assertThat(Files.readString(segment(0), StandardCharsets.ISO_8859_1)).startsWith("EVTP");
         assertThat(printed()).isEqualTo(left);
@@ -139,7 +138,7 @@ final class ReadStoreExampleTest {
 
     @ParameterizedTest(name = "a file of {0} bytes")
     @ValueSource(ints = {-1, 0, 63, 5_000})
-    void whatACrashDuringARollOverLeaves_isPassedOver(int lengthBytes) throws Exception {
+    void incompleteSegmentFromCrashedRollover_isIgnored(int lengthBytes) throws Exception {
         int next = lastSegment() + 1;
         Files.createDirectory(directoryOf(next));
         if (lengthBytes >= 0) {
@@ -150,14 +149,14 @@ final class ReadStoreExampleTest {
     }
 
     @Test
-    void damagedSealedSegment_isAnError() throws Exception {
-        small.damage();
+    void corruptSealedSegment_isAnError() throws Exception {
+        small.corrupt();
 
         assertThat(errorOfRun()).contains(small.firstSegment() + " at offset ", ": damaged");
     }
 
     @Test
-    void openSegmentThatIsCutOff_isAnError() throws Exception {
+    void truncatedOpenSegment_isAnError() throws Exception {
         Path open = segment(lastSegment());
         try (FileChannel file = FileChannel.open(open, StandardOpenOption.WRITE)) {
             file.truncate(file.size() - 10);
@@ -175,12 +174,12 @@ final class ReadStoreExampleTest {
 
     @Test
     void missingOpenSegment_isAnError() throws Exception {
-        FilledStore.deleteTree(directoryOf(lastSegment()));
+        FilledStoreFixture.deleteTree(directoryOf(lastSegment()));
 
         assertThat(errorOfRun()).contains("the segment behind it is lost");
     }
 
-    /** The lines that the script prints, sorted. */
+    /** Runs the script and returns its output lines, sorted. */
     private List<String> printed(String... stream) throws Exception {
         Path out = home.resolve("out");
         assertThat(run(out, stream)).as(Files.readString(home.resolve("err"))).isZero();
@@ -207,7 +206,7 @@ final class ReadStoreExampleTest {
                 .waitFor();
     }
 
-    /** The lines that the script has to print, sorted. */
+    /** Returns the lines that the script is expected to print, sorted. */
     private static List<String> stored(EventStore store) throws IOException {
         List<String> lines = new ArrayList<>();
         for (int partition = 0; partition < 4; partition++) {

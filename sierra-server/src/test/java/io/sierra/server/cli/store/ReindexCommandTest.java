@@ -10,10 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
 import org.junit.jupiter.api.Test;
 
-/** {@code reindex} repairs indexes, and nothing else. */
+/** Tests that {@code reindex} rebuilds indexes and leaves the log unchanged. */
 @IntegrationTest
-final class ReindexCommandTest extends FilledStoreTest {
-    private void assertIndexesAreWhole() throws IOException {
+final class ReindexCommandTest extends FilledStoreTestBase {
+    private void assertIndexesAreIntact() throws IOException {
         CommandRun verified = runOnStore("verify");
         assertThat(verified.exitCode()).as(verified.out()).isZero();
         try (EventStore store = filled.open()) {
@@ -24,10 +24,10 @@ final class ReindexCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void deletedDamagedAndSwappedIndexes_areMadeAgain() throws IOException {
+    void deletedCorruptAndSwappedIndexes_areRebuilt() throws IOException {
         unmerge();
         Files.delete(filled.indexOf(0, 1).getFirst());
-        FilledStore.flip(filled.indexOf(0, 2).getLast(), 100);
+        FilledStoreFixture.flip(filled.indexOf(0, 2).getLast(), 100);
         Files.copy(
                 filled.indexOf(1, 3).get(1),
                 filled.indexOf(1, 4).get(1),
@@ -37,15 +37,15 @@ final class ReindexCommandTest extends FilledStoreTest {
         CommandRun reindexed = runOnStore("reindex");
         assertThat(reindexed.exitCode()).as(reindexed.err()).isZero();
         assertThat(reindexed.out()).containsPattern("^rebuilt the indexes of \\d+ segments in ");
-        assertIndexesAreWhole();
+        assertIndexesAreIntact();
     }
 
     @Test
-    void namedBuckets_areTheOnlyOnes() throws IOException {
+    void bucketOption_rebuildsOnlyThoseBuckets() throws IOException {
         unmerge();
         byte[] before = Files.readAllBytes(filled.indexOf(0, 1).getFirst());
-        FilledStore.flip(filled.indexOf(0, 1).getFirst(), 100);
-        FilledStore.flip(filled.indexOf(1, 1).getFirst(), 100);
+        FilledStoreFixture.flip(filled.indexOf(0, 1).getFirst(), 100);
+        FilledStoreFixture.flip(filled.indexOf(1, 1).getFirst(), 100);
 
         assertThat(runOnStore("reindex", "--bucket", "1").exitCode()).isZero();
         assertThat(runOnStore("verify").out())
@@ -53,11 +53,11 @@ final class ReindexCommandTest extends FilledStoreTest {
                 .doesNotContain("buckets/00001/");
         assertThat(runOnStore("reindex", "--bucket", "0,1").exitCode()).isZero();
         assertThat(filled.indexOf(0, 1).getFirst()).hasBinaryContent(before);
-        assertIndexesAreWhole();
+        assertIndexesAreIntact();
     }
 
     @Test
-    void storeThatIsOpen_isRefused() throws IOException {
+    void storeInUse_isRejected() throws IOException {
         try (EventStore store = filled.open()) {
             filled.append(store);
             CommandRun reindexed = runOnStore("reindex");
@@ -70,8 +70,8 @@ final class ReindexCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void damagedLog_isToldAndItsBytesAreLeft() throws IOException {
-        FilledStore.flip(filled.segment(0, 2), 5_000);
+    void corruptLog_isReportedAndLeftUnchanged() throws IOException {
+        FilledStoreFixture.flip(filled.segment(0, 2), 5_000);
         byte[] damaged = Files.readAllBytes(filled.segment(0, 2));
 
         CommandRun reindexed = runOnStore("reindex");
@@ -80,13 +80,13 @@ final class ReindexCommandTest extends FilledStoreTest {
                 .containsPattern("(?m)^partition \\d is offline: .*0000000002/data.evts");
         assertThat(filled.segment(0, 2)).hasBinaryContent(damaged);
 
-        FilledStore.flip(filled.segment(0, 2), 5_000);
+        FilledStoreFixture.flip(filled.segment(0, 2), 5_000);
         assertThat(runOnStore("reindex").exitCode()).isZero();
-        assertIndexesAreWhole();
+        assertIndexesAreIntact();
     }
 
     @Test
-    void missingSegment_isNamedAndNothingIsDone() throws IOException {
+    void missingSegment_failsWithoutChangingIndexes() throws IOException {
         unmerge();
         Files.delete(filled.segment(1, 2));
         byte[] before = Files.readAllBytes(filled.indexOf(0, 1).getFirst());
@@ -99,7 +99,7 @@ final class ReindexCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void wrongArguments_areNamed() {
+    void invalidArguments_areReported() {
         assertThat(runOnStore("reindex", "--bucket", "2").exitCode()).isEqualTo(2);
         assertThat(runOnStore("reindex", "--bucket", "0,2").err())
                 .contains("--bucket must be 0 to 1, not 2");

@@ -17,16 +17,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code repair} on files on a disk, with the commands that an operator gives around it. */
+/** Tests {@code repair} on a store on disk, together with {@code backup} and {@code verify}. */
 @IntegrationTest
 final class RepairCommandTest {
     @TempDir private Path home;
-    private SmallStore small;
+    private SmallStoreFixture small;
     private String target;
 
     @BeforeEach
     void fillAndBackUp() throws IOException {
-        small = SmallStore.in(home.resolve("data"));
+        small = SmallStoreFixture.in(home.resolve("data"));
         target = home.resolve("target").toString();
         assertThat(run("backup", target).exitCode()).isZero();
     }
@@ -35,7 +35,7 @@ final class RepairCommandTest {
         return CommandRun.onStore(home, small.directory().toString(), command, arguments);
     }
 
-    private List<Path> sideDirectories() throws IOException {
+    private List<Path> repairDirectories() throws IOException {
         try (Stream<Path> entries = Files.list(small.directory())) {
             return entries.filter(path -> path.getFileName().toString().startsWith("repair-"))
                     .toList();
@@ -43,8 +43,8 @@ final class RepairCommandTest {
     }
 
     @Test
-    void withoutYes_itSaysWhatItWouldDoAndChangesNothing() throws IOException {
-        small.damage();
+    void withoutYes_printsPlanAndChangesNothing() throws IOException {
+        small.corrupt();
         byte[] damaged = Files.readAllBytes(small.firstSegment());
         CommandRun repair = run("repair", "--from", target);
 
@@ -57,19 +57,19 @@ final class RepairCommandTest {
                 .contains("/target/segments/00000/0000000000-", "nothing is lost\n")
                 .endsWith("nothing was changed\n");
         assertThat(Files.readAllBytes(small.firstSegment())).isEqualTo(damaged);
-        assertThat(sideDirectories()).isEmpty();
+        assertThat(repairDirectories()).isEmpty();
     }
 
     @Test
-    void withYes_theStoreIsWholeAndWhatWasReplacedIsKept() throws IOException {
-        small.damage();
+    void withYes_repairsStoreAndKeepsReplacedFiles() throws IOException {
+        small.corrupt();
         byte[] damaged = Files.readAllBytes(small.firstSegment());
         CommandRun repair = run("repair", "--from", target, "--yes");
 
         assertThat(repair.out()).contains("no damage: 2 buckets, ", " 60 events, 7 streams, ");
         assertThat(repair.exitCode()).isZero();
-        assertThat(sideDirectories()).hasSize(1);
-        Path side = sideDirectories().getFirst();
+        assertThat(repairDirectories()).hasSize(1);
+        Path side = repairDirectories().getFirst();
         assertThat(
                         Files.readAllBytes(
                                 side.resolve(small.directory().relativize(small.firstSegment()))))
@@ -77,7 +77,7 @@ final class RepairCommandTest {
         assertThat(side.resolve("report.txt")).content().endsWith("nothing is lost\n");
         assertThat(run("verify").exitCode()).isZero();
         try (EventStore store = small.open()) {
-            SmallStore.append(store, 1);
+            SmallStoreFixture.append(store, 1);
         }
         CommandRun again = run("repair", "--from", target);
         assertThat(again.exitCode()).isZero();
@@ -96,7 +96,7 @@ final class RepairCommandTest {
                     Files.writeString(meta, whole.replace("_count\" : ", "_count\" : 9"));
             default -> Files.writeString(meta, state);
         }
-        small.damage();
+        small.corrupt();
         CommandRun plan = run("repair", "--from", target);
         assertThat(plan.exitCode()).isEqualTo(1);
         assertThat(plan.out())
@@ -109,7 +109,7 @@ final class RepairCommandTest {
         assertThat(repair.exitCode()).isZero();
         assertThat(meta).content().isEqualTo(whole);
         if (!state.equals("missing")) {
-            assertThat(sideDirectories().getFirst().resolve("meta.json")).exists();
+            assertThat(repairDirectories().getFirst().resolve("meta.json")).exists();
         }
         small.open().close();
     }
@@ -119,7 +119,7 @@ final class RepairCommandTest {
     }
 
     @Test
-    void metaFileOfARestoreThatDidNotEnd_isNotWritten() throws IOException {
+    void interruptedRestore_doesNotGetAMetaFile() throws IOException {
         Path meta = small.directory().resolve("meta.json");
         Files.delete(meta);
         Path segment = small.firstSegment();
@@ -132,10 +132,10 @@ final class RepairCommandTest {
     }
 
     @Test
-    void metaFileOfAnotherStore_isNotWritten() throws IOException {
+    void metaFile_isNotRestoredFromAnotherStoresBackup() throws IOException {
         Path meta = small.directory().resolve("meta.json");
         Files.delete(meta);
-        SmallStore other = SmallStore.in(home.resolve("other"));
+        SmallStoreFixture other = SmallStoreFixture.in(home.resolve("other"));
         String otherTarget = home.resolve("other-target").toString();
         CommandRun.onStore(home, other.directory().toString(), "backup", otherTarget);
         CommandRun repair = run("repair", "--from", otherTarget, "--yes");
@@ -146,8 +146,8 @@ final class RepairCommandTest {
     }
 
     @Test
-    void withoutABackup_itSaysWhatIsLost() throws IOException {
-        small.damage();
+    void withoutBackup_reportsLostEvents() throws IOException {
+        small.corrupt();
         CommandRun repair = run("repair", "--yes");
 
         assertThat(repair.exitCode()).isEqualTo(1);
@@ -160,9 +160,9 @@ final class RepairCommandTest {
     }
 
     @Test
-    void storeThatIsInUse_isRefused() throws IOException {
+    void storeInUse_isRejected() throws IOException {
         try (EventStore store = small.open()) {
-            SmallStore.append(store, 1);
+            SmallStoreFixture.append(store, 1);
             CommandRun repair = run("repair", "--from", target, "--yes");
             assertThat(repair.exitCode()).isEqualTo(1);
             assertThat(repair.err()).contains("in use").contains("stop the server first");
@@ -170,7 +170,7 @@ final class RepairCommandTest {
     }
 
     @Test
-    void directoryWithoutBackups_isRefused() {
+    void directoryWithoutBackups_isRejected() {
         CommandRun repair = run("repair", "--from", small.directory().toString());
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.err()).contains("is not a backup target");

@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** {@code stats} counts what was appended. */
+/** Tests the counts and sizes that {@code stats} reports. */
 @IntegrationTest
-final class StatsCommandTest extends FilledStoreTest {
+final class StatsCommandTest extends FilledStoreTestBase {
     private CommandRun run(String... options) {
         return runOnStore("stats", options);
     }
@@ -74,7 +74,7 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void flagsBeforeTheCommand_nameItsStore() throws IOException {
+    void dirAndConfigBeforeSubcommand_selectTheStore() throws IOException {
         Path settings =
                 Files.writeString(
                         home.resolve("other.toml"), "dir = '" + filled.directory() + "'\n");
@@ -103,12 +103,12 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void counts_areWhatWasAppended() throws IOException {
+    void counts_matchAppendedEvents() throws IOException {
         assertCountsAreRight(json("--top", "1000"));
     }
 
     @Test
-    void storeThatIsOpen_isCountedToo() throws IOException {
+    void openStore_isCountedCorrectly() throws IOException {
         try (EventStore store = filled.open()) {
             filled.append(store);
             assertCountsAreRight(json("--top", "1000"));
@@ -116,7 +116,7 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void sizes_areThoseOfTheFiles() throws IOException {
+    void sizes_matchFilesOnDisk() throws IOException {
         JsonNode bucket = json().at("/buckets/1");
         long dataBytes = 0;
         long indexBytes = 0;
@@ -143,7 +143,7 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void partitionThatIsOutOfService_isTold() throws IOException {
+    void offlinePartition_isReported() throws IOException {
         Files.writeString(
                 home.resolve("data/buckets/00000/damage.json"),
                 "{\"format_version\": 1, \"partitions\": {\"2\": \"rotten\"}}");
@@ -154,7 +154,7 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void largestStreams_areAsManyAsWanted() throws IOException {
+    void topOption_limitsNumberOfLargestStreams() throws IOException {
         long largest = filled.eventsByStream().values().stream().mapToInt(n -> n).max().orElse(0);
 
         assertThat(json("--top", "0").at("/largest_streams")).isEmpty();
@@ -165,10 +165,10 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void segmentWithoutIndex_isNamedAndItsEventsAreCounted() throws IOException {
+    void segmentWithoutIndex_isListedAndItsEventsAreCounted() throws IOException {
         unmerge();
         Files.delete(filled.indexOf(0, 2).getFirst());
-        FilledStore.flip(filled.indexOf(0, 4).getLast(), 20);
+        FilledStoreFixture.flip(filled.indexOf(0, 4).getLast(), 20);
 
         JsonNode stats = json();
         assertThat(stats.at("/buckets/0/segments_without_index").toString()).isEqualTo("[2,4]");
@@ -178,7 +178,7 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void text_isForPeople() {
+    void textOutput_showsTotalsAndTables() {
         String out = run("--top", "1").out();
 
         assertThat(out)
@@ -190,14 +190,14 @@ final class StatsCommandTest extends FilledStoreTest {
     }
 
     @Test
-    void wrongArguments_areNamed() {
+    void invalidArguments_areReported() {
         assertThat(run("--top", "-1").err()).contains("--top must be 0 or more, not -1");
         assertThat(run("--top", "-1").exitCode()).isEqualTo(2);
         assertThat(run("--top", "many").err()).contains("--top", "many");
     }
 
     @Test
-    void bytes_areCountedOnce() throws IOException {
+    void dataAndIndexRunBytes_areNotDoubleCounted() throws IOException {
         for (JsonNode bucket : json().at("/buckets")) {
             int id = bucket.required("bucket").asInt();
             int last = bucket.required("segments").asInt() - 1;

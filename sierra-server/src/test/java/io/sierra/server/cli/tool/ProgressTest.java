@@ -7,7 +7,6 @@ import java.io.StringWriter;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Progress that a long command shows. */
 final class ProgressTest {
     private final StringWriter out = new StringWriter();
     private long nowNanos = 1;
@@ -27,7 +26,7 @@ final class ProgressTest {
     }
 
     @Test
-    void update_terminal_drawsOneLineAnewNowAndThen() {
+    void update_terminal_redrawsAtLimitedRate() {
         Progress progress = progress(/* isTerminal= */ true);
 
         progress.update(10, 0.1);
@@ -44,7 +43,7 @@ final class ProgressTest {
     }
 
     @Test
-    void update_lengthIsUnknown_drawsNoBar() {
+    void update_unknownTotal_drawsNoBar() {
         Progress progress = progress(/* isTerminal= */ true);
 
         pass(20_000);

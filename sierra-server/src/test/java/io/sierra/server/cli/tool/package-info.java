@@ -1,4 +1,4 @@
-/** Tests of what the subcommands have in common. */
+/** Tests of the code that the subcommands share. */
 @NullMarked
 package io.sierra.server.cli.tool;
 

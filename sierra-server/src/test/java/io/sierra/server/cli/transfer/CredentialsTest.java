@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 final class CredentialsTest {
     @Test
-    void client_ofAServerWithAPassword_needsIt() throws Exception {
+    void connect_toServerWithPassword_requiresCredentials() throws Exception {
         try (RealServer server =
                 new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
             HostAndPort address = new HostAndPort("127.0.0.1", server.address().getPort());
@@ -29,7 +29,7 @@ final class CredentialsTest {
                             "NOAUTH the server requires a password: set REDISCLI_AUTH");
             assertThatExceptionOfType(CommandFailedException.class)
                     .isThrownBy(() ->
-                            new ServerLink(
+                            new ReconnectingClient(
                                     new RemoteServer(address, Credentials.NONE, null),
                                     Duration.ZERO))
                     .withMessageStartingWith(
@@ -39,9 +39,9 @@ final class CredentialsTest {
         }
     }
 
-    /** The server's own password is that of the default user. */
+    /** SIERRA_ACCESS_PASSWORD is the password of the default user. */
     @Test
-    void of_environmentOfTheServer_isForTheDefaultUserOnly() {
+    void of_serverPasswordVariable_appliesOnlyToDefaultUser() {
         Map<String, String> environment = Map.of("SIERRA_ACCESS_PASSWORD", "secret");
 
         assertThat(Credentials.of(null, environment).hello())

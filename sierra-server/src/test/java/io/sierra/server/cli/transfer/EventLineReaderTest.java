@@ -10,7 +10,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lines of JSON and what is wrong with some of them. */
 final class EventLineReaderTest {
     @ParameterizedTest
     @CsvSource(
@@ -50,13 +49,13 @@ final class EventLineReaderTest {
                     {"stream":"s","name":"n","timestamp":"2024-02-30T07:08:09Z"} | timestamp must be milliseconds since 1970 or a time like
                     {"stream":"s","name":"n","timestamp":"1969-12-31T23:59:59Z"} | timestamp must be between 1970 and 2262
                     """)
-    void read_noEvent_saysWhy(String line, String reason) {
+    void read_invalidEvent_throwsWithReason(String line, String reason) {
         assertThatExceptionOfType(BadLineException.class)
                 .isThrownBy(() -> read(line))
                 .withMessageStartingWith(reason);
     }
 
-    /** Common mistakes in JSON; the library's messages tell programmers how to allow them. */
+    /** Jackson's messages for these mistakes mention parser features, which users cannot set. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -77,7 +76,7 @@ final class EventLineReaderTest {
                 "{\"payload\":[",
                 "}"
             })
-    void read_noJson_speaksToTheUser(String line) {
+    void read_malformedJson_omitsJacksonInternalsFromMessage(String line) {
         assertThatExceptionOfType(BadLineException.class)
                 .isThrownBy(() -> read(line))
                 .withMessageMatching("not JSON: [^\\n]+, column \\d+")
@@ -85,7 +84,7 @@ final class EventLineReaderTest {
     }
 
     @Test
-    void read_returnsWithoutLineFeeds_areNamed() {
+    void read_bareCarriageReturns_throwsWithLineEndingHint() {
         assertThatExceptionOfType(BadLineException.class)
                 .isThrownBy(() -> read("{\"stream\":\"s\"}\r{\"stream\":\"s\"}\r"))
                 .withMessageStartingWith(
@@ -111,7 +110,7 @@ final class EventLineReaderTest {
         "2023-11-14t22:13z, s, 1699999980000",
         "2023-11-14, s, 1699920000000"
     })
-    void read_timestamp_isMillisecondsSince1970(String text, @Nullable String unit, long millis)
+    void read_timestamp_isConvertedToUnixMillis(String text, @Nullable String unit, long millis)
             throws Exception {
         String line = "{\"stream\":\"s\",\"name\":\"n\",\"timestamp\":\"%s\"}".formatted(text);
 
@@ -123,9 +122,9 @@ final class EventLineReaderTest {
         }
     }
 
-    /** Stored events can have any time, and export does not check it. */
+    /** Stored events can have any timestamp, so the check for seconds must not apply. */
     @Test
-    void read_timestampOfAnExport_isAlwaysMilliseconds() throws Exception {
+    void read_exportedTimestamp_isAlwaysMilliseconds() throws Exception {
         String line =
                 "{\"stream\":\"s\",\"name\":\"n\",\"timestamp\":1700000000,\"stream_version\":0}";
 
@@ -134,7 +133,7 @@ final class EventLineReaderTest {
     }
 
     @Test
-    void read_nestedPayload_isReadAsDeepAsExportWritesIt() throws Exception {
+    void read_nestedPayload_isLimitedTo1000Levels() throws Exception {
         String line = "{\"stream\":\"s\",\"name\":\"n\",\"payload\":%s}";
         String deep = "[".repeat(1_000) + "]".repeat(1_000);
 
@@ -145,18 +144,18 @@ final class EventLineReaderTest {
     }
 
     @Test
-    void read_lineThatIsNotUtf8_saysSo() {
+    void read_invalidUtf8_throws() {
         byte[] line = "{\"stream\":\"é\",\"name\":\"n\"}".getBytes(StandardCharsets.ISO_8859_1);
 
         assertThatExceptionOfType(BadLineException.class)
-                .isThrownBy(() -> EventLineReader.read(ByteBlocks.of(line), null))
+                .isThrownBy(() -> EventLineReader.read(ChunkedBuffer.of(line), null))
                 .withMessage("the line is not UTF-8");
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {"1", "-0.50", "1E400", "true", "[]", "{ }", "[ {\"a\" : [null]} ,\t2 ]"})
-    void read_payload_isItsTextInTheLine(String payload) throws Exception {
+    void read_jsonPayload_isKeptVerbatim(String payload) throws Exception {
         String line = "{\"stream\":\"s\",\"payload\" : %s , \"name\":\"n\"}".formatted(payload);
 
         EventLine event = read(line);
@@ -165,7 +164,7 @@ final class EventLineReaderTest {
     }
 
     @Test
-    void read_longLine_isCutInTheRightPlaces() throws Exception {
+    void read_longLine_extractsPayloadExactly() throws Exception {
         String payload = "{\"é😀\":\"" + "x".repeat(200_000) + "\", \"n\":1.0}";
         String line = "{\"payload\":%s,\"stream\":\"s\",\"name\":\"n\"}".formatted(payload);
 
@@ -180,6 +179,6 @@ final class EventLineReaderTest {
 
     private static EventLine read(String line, @Nullable TimestampUnit unit)
             throws BadLineException {
-        return EventLineReader.read(ByteBlocks.of(line.getBytes(StandardCharsets.UTF_8)), unit);
+        return EventLineReader.read(ChunkedBuffer.of(line.getBytes(StandardCharsets.UTF_8)), unit);
     }
 }

@@ -24,14 +24,12 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * A server in memory for import and export: HELLO, EAPPEND with its idempotency and expected
- * versions, ESVER, EPSEQ, ESCAN and EPSCAN. It can refuse appends and drop connections.
+ * An in-memory server for import and export tests. It supports HELLO, EAPPEND with deduplication and expected versions, ESVER, EPSEQ, ESCAN and EPSCAN, and can reject appends and drop connections.
  */
 final class FakeServer implements AutoCloseable {
     private static final Partitioning PARTITIONING = new Partitioning(8, 2);
 
-    /** An event as it was stored. */
-    record Stored(
+    record StoredEvent(
             UUID id,
             UUID key,
             int partition,
@@ -43,7 +41,7 @@ final class FakeServer implements AutoCloseable {
             byte[] payload,
             byte[] metadata) {
 
-        boolean hasContentOf(Stored other) {
+        boolean hasContentOf(StoredEvent other) {
             return stream.equals(other.stream)
                     && name.equals(other.name)
                     && Arrays.equals(payload, other.payload)
@@ -52,18 +50,18 @@ final class FakeServer implements AutoCloseable {
     }
 
     private final ServerSocket listener;
-    private final List<Stored> events = new ArrayList<>();
+    private final List<StoredEvent> events = new ArrayList<>();
     private final List<Socket> connections = new ArrayList<>();
 
-    /** Stream names whose appends are answered with an error instead of stored. */
-    Predicate<String> refuse = _ -> false;
+    /** Selects the streams whose appends are rejected with {@link #error}. */
+    Predicate<String> rejectAppends = _ -> false;
 
-    String refusal = "MAILBOXFULL queue of bucket 0 is full; nothing was done, try again";
+    String error = "MAILBOXFULL queue of bucket 0 is full; nothing was done, try again";
 
-    /** Reads get {@link #refusal}. */
-    volatile boolean refusesReads;
+    /** If true, scans fail with {@link #error}. */
+    volatile boolean rejectsReads;
 
-    /** Appends left until the connection is cut before a reply; negative is never. */
+    /** The number of appends before the server drops the connection; negative for never. */
     int appendsUntilCut = -1;
 
     FakeServer() throws IOException {
@@ -75,7 +73,7 @@ final class FakeServer implements AutoCloseable {
         return new HostAndPort("127.0.0.1", listener.getLocalPort());
     }
 
-    synchronized List<Stored> events() {
+    synchronized List<StoredEvent> events() {
         return List.copyOf(events);
     }
 
@@ -103,7 +101,7 @@ final class FakeServer implements AutoCloseable {
                 out.write(reply.toByteArray());
             }
         } catch (IOException _) {
-            // The client has gone, or the connection was to be cut.
+            // The client disconnected, or the test asked to drop the connection.
         }
     }
 
@@ -111,8 +109,8 @@ final class FakeServer implements AutoCloseable {
             throws IOException {
         String stream = arguments.get(1).toString();
         Map<String, byte[]> options = options(arguments);
-        if (refusesReads && arguments.get(0).toString().endsWith("SCAN")) {
-            text(out, "-" + refusal + "\r\n");
+        if (rejectsReads && arguments.get(0).toString().endsWith("SCAN")) {
+            text(out, "-" + error + "\r\n");
             return;
         }
         switch (arguments.get(0).toString()) {
@@ -149,8 +147,8 @@ final class FakeServer implements AutoCloseable {
         UUID key = key(stream, options);
         int partition = PARTITIONING.partitionOf(PartitionKey.of(key));
         long version = count(event -> isIn(event, stream, key));
-        Stored event =
-                new Stored(
+        StoredEvent event =
+                new StoredEvent(
                         UUID.fromString(string(options, "EVENT_ID", "")),
                         key,
                         partition,
@@ -161,7 +159,7 @@ final class FakeServer implements AutoCloseable {
                         Long.parseLong(string(options, "TIMESTAMP", "77")),
                         options.getOrDefault("PAYLOAD", new byte[0]),
                         options.getOrDefault("METADATA", new byte[0]));
-        for (Stored stored : events) {
+        for (StoredEvent stored : events) {
             if (stored.id.equals(event.id)) {
                 text(
                         out,
@@ -171,8 +169,8 @@ final class FakeServer implements AutoCloseable {
                 return;
             }
         }
-        if (refuse.test(stream)) {
-            text(out, "-" + refusal + "\r\n");
+        if (rejectAppends.test(stream)) {
+            text(out, "-" + error + "\r\n");
             return;
         }
         String expected = string(options, "EXPECTED_VERSION", "any").toLowerCase(Locale.ROOT);
@@ -185,16 +183,16 @@ final class FakeServer implements AutoCloseable {
         text(out, appended(event));
     }
 
-    private static String appended(Stored event) {
+    private static String appended(StoredEvent event) {
         return "%%3\r\n+partition_id\r\n:%d\r\n+partition_sequence\r\n:%d\r\n+stream_version\r\n:%d\r\n"
                 .formatted(event.partition, event.sequence, event.version);
     }
 
-    /** Gives at most three events, so that pages are many. */
+    /** Replies with at most three events, to force paging. */
     private static void page(
             List<RespValue> arguments,
             Map<String, byte[]> options,
-            List<Stored> found,
+            List<StoredEvent> found,
             ByteArrayOutputStream out)
             throws IOException {
         int start = Math.min(found.size(), Integer.parseInt(arguments.get(2).toString()));
@@ -202,7 +200,7 @@ final class FakeServer implements AutoCloseable {
         int end = Math.min(found.size(), start + count);
         text(out, "%2\r\n+has_more\r\n" + (end < found.size() ? "#t" : "#f") + "\r\n+events\r\n");
         text(out, "*" + (end - start) + "\r\n");
-        for (Stored event : found.subList(start, end)) {
+        for (StoredEvent event : found.subList(start, end)) {
             text(out, "%10\r\n+event_id\r\n+" + event.id + "\r\n+partition_key\r\n+" + event.key);
             text(out, "\r\n+partition_id\r\n:" + event.partition);
             text(out, "\r\n+partition_sequence\r\n:" + event.sequence);
@@ -252,7 +250,7 @@ final class FakeServer implements AutoCloseable {
                 : UUID.fromString(given);
     }
 
-    private static boolean isIn(Stored event, String stream, UUID key) {
+    private static boolean isIn(StoredEvent event, String stream, UUID key) {
         return event.stream.equals(stream) && event.key.equals(key);
     }
 
@@ -260,7 +258,7 @@ final class FakeServer implements AutoCloseable {
         return Integer.parseInt(selector);
     }
 
-    private long count(Predicate<Stored> which) {
+    private long count(Predicate<StoredEvent> which) {
         return events.stream().filter(which).count();
     }
 

@@ -1,6 +1,6 @@
 package io.sierra.server.cli.transfer;
 
-import static io.sierra.server.cli.transfer.TransferStore.START_MILLIS;
+import static io.sierra.server.cli.transfer.TransferServerFixture.START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandRun;
@@ -20,18 +20,18 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Import and export of streams that have lost events, in the source or in the target. */
+/** Tests import and export of streams that were trimmed in the source or in the target. */
 @IntegrationTest
 final class ImportAfterTrimTest {
     @TempDir private Path directory;
-    private TransferStore source;
-    private TransferStore target;
+    private TransferServerFixture source;
+    private TransferServerFixture target;
     private long clock = START_MILLIS;
 
     @BeforeEach
     void start() throws IOException {
-        source = new TransferStore(directory.resolve("source"), /* compacts= */ false);
-        target = new TransferStore(directory.resolve("target"), /* compacts= */ true);
+        source = new TransferServerFixture(directory.resolve("source"), /* compacts= */ false);
+        target = new TransferServerFixture(directory.resolve("target"), /* compacts= */ true);
     }
 
     @AfterEach
@@ -53,7 +53,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void lineBeforeStoredOnes_isAppended_ifTheStreamHasLostNothing() throws IOException {
+    void missingEarlierLine_isAppended_ifStreamWasNeverTrimmed() throws IOException {
         target.append("other", "x", START_MILLIS);
         target.call("ETRIM", "other", "ALL");
         succeeds(target.importFrom(write("prices", 1, 3)));
@@ -64,14 +64,14 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void fileWhoseLinesHaveAllExpired_isRefused_butANewerFileIsNot() throws IOException {
+    void fullyExpiredFile_isRejected_butNewerFileIsAccepted() throws IOException {
         Path old =
                 Files.setLastModifiedTime(write("monday", 0, 3), FileTime.fromMillis(START_MILLIS));
         succeeds(target.importFrom(old));
         target.append("s", "live", START_MILLIS + 1);
         trimTarget(1);
 
-        assertRefused(target.importFrom(old), "--append-older");
+        assertRejected(target.importFrom(old), "--append-older");
         assertThat(target.payloads("s")).containsExactly("live");
 
         succeeds(target.importFrom(write("tuesday", 7, 8)));
@@ -81,7 +81,7 @@ final class ImportAfterTrimTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void fileWhoseLinesHaveAllExpired_isRefused_withoutANewerEvent(boolean hasOlderEvent)
+    void fullyExpiredFile_isRejected_evenIfStreamHasNoNewerEvent(boolean hasOlderEvent)
             throws IOException {
         source.append("s", "expired", START_MILLIS + 1);
         Path file = export();
@@ -91,16 +91,16 @@ final class ImportAfterTrimTest {
         }
         trimTarget(hasOlderEvent ? 1 : 0);
 
-        assertRefused(target.importFrom(file), "--append-older");
+        assertRejected(target.importFrom(file), "--append-older");
 
         succeeds(target.importFrom(write("newer", 7, 8)));
         assertThat(target.payloads("s")).contains("7").doesNotContain("expired");
     }
 
-    /** The snapshot covers the events a to c. With 3 it precedes the first line of its stream. */
+    /** The snapshot covers events a to c. After trimming 3, it precedes all remaining events. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void trimmedStreamWithSnapshots_isRefused_orKeepsItsState(int trimmed) throws IOException {
+    void trimmedStreamWithSnapshots_requiresRenumber_andKeepsItsState(int trimmed) throws IOException {
         appendToSource("a");
         source.snapshot("s", ++clock);
         appendToSource("b", "c");
@@ -109,7 +109,7 @@ final class ImportAfterTrimTest {
         source.call("ETRIM", "s", "BEFORE", trimmed);
         Path file = export();
 
-        assertRefused(target.importFrom(file), "--renumber");
+        assertRejected(target.importFrom(file), "--renumber");
         assertThat(target.payloads("s")).isEmpty();
 
         for (int i = 0; i < 2; i++) {
@@ -125,7 +125,7 @@ final class ImportAfterTrimTest {
         source.call("ETRIM", "s", "KEEP", 0);
         Path file = export("--stream", "s");
 
-        assertRefused(target.importFrom(file), "--renumber");
+        assertRejected(target.importFrom(file), "--renumber");
         succeeds(target.importFrom(file, "--renumber"));
 
         assertThat(target.state("s")).isEqualTo("ab");
@@ -173,7 +173,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void pipe_storesOnlyTheSnapshotsThatMatch() throws IOException {
+    void pipe_storesOnlySnapshotsWhoseVersionsMatch() throws IOException {
         appendToSource("a", "b");
         source.snapshot("s", ++clock);
         appendToSource("c", "d", "e");
@@ -182,7 +182,7 @@ final class ImportAfterTrimTest {
         source.snapshot("whole", ++clock);
         Path file = export();
 
-        assertRefused(importFrom(file, /* isPipe= */ true), "Repeat the import with --renumber");
+        assertRejected(importFrom(file, /* isPipe= */ true), "Repeat the import with --renumber");
         assertThat(target.snapshots("s")).isEmpty();
         assertThat(target.snapshots("whole")).containsExactly("x");
 
@@ -191,7 +191,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void incrementalExport_linesUp() throws IOException {
+    void incrementalExports_keepSnapshotVersions() throws IOException {
         appendToSource("a", "b");
         succeeds(target.importFrom(export()));
         source.snapshot("s", ++clock);
@@ -212,7 +212,7 @@ final class ImportAfterTrimTest {
         source.snapshot("s", ++clock);
         appendToSource("c");
 
-        assertRefused(target.importFrom(export()), "--renumber");
+        assertRejected(target.importFrom(export()), "--renumber");
         succeeds(target.importFrom(export(), "--renumber"));
 
         assertThat(target.state("s")).isEqualTo("abc");
@@ -245,7 +245,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void overlappingExports_lineUp() throws IOException {
+    void overlappingExports_keepSnapshotVersions() throws IOException {
         appendToSource("a", "b");
         source.snapshot("s", ++clock);
         Path both = Files.move(export(), directory.resolve("both.jsonl"));
@@ -258,13 +258,13 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void erasureOfDeletedEvents_sparesNewerEventsWithTheirVersions() throws IOException {
+    void erasureOfDeletedEvents_sparesNewerEventsWithSameVersions() throws IOException {
         appendToSource("a", "b");
         source.erase("s", 0);
         source.erase("s", 1);
         source.call("ETRIM", "s", "ALL");
         target.append("s", "a", START_MILLIS);
-        target.append("s", "newer", START_MILLIS + TransferStore.CENTURY_MILLIS);
+        target.append("s", "newer", START_MILLIS + TransferServerFixture.CENTURY_MILLIS);
 
         succeeds(target.importFrom(export(), "--erase"));
 
@@ -312,7 +312,7 @@ final class ImportAfterTrimTest {
         return run;
     }
 
-    private static void assertRefused(CommandRun run, String option) {
+    private static void assertRejected(CommandRun run, String option) {
         assertThat(run.exitCode()).isOne();
         assertThat(run.err()).contains("%n  s%n".formatted(), option);
     }

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Import and export against a server in memory, through the command line. */
+/** Tests {@code import} and {@code export} through the command line, against a fake server. */
 @IntegrationTest
 final class ImportExportTest {
     @TempDir Path directory;
@@ -44,7 +44,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_jsonObjects_areStoredToTheLetter() throws Exception {
+    void import_jsonObjects_areStoredVerbatim() throws Exception {
         Path file =
                 write(
                         "{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":1237714200000,"
@@ -54,7 +54,7 @@ final class ImportExportTest {
         CommandRun run = importFile(file);
 
         assertThat(run.exitCode()).as(run.err()).isZero();
-        FakeServer.Stored event = server.events().getFirst();
+        FakeServer.StoredEvent event = server.events().getFirst();
         assertThat(event.stream()).isEqualTo("s");
         assertThat(event.name()).isEqualTo("N");
         assertThat(event.timestamp()).isEqualTo(1_237_714_200_000L);
@@ -74,17 +74,17 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_equalLines_areEventsOfTheirOwn() throws Exception {
+    void import_identicalLines_becomeSeparateEvents() throws Exception {
         String line = "{\"stream\":\"s\",\"name\":\"N\"}";
         Path file = write(line, line, line);
 
         assertThat(importFile(file).out()).contains("3 new");
         assertThat(importFile(file).out()).contains("0 new, 3 already there");
-        assertThat(server.events().stream().map(FakeServer.Stored::id)).doesNotHaveDuplicates();
+        assertThat(server.events().stream().map(FakeServer.StoredEvent::id)).doesNotHaveDuplicates();
     }
 
     @Test
-    void import_fileThatHasGrown_addsTheRest() throws Exception {
+    void import_grownFile_addsOnlyNewLines() throws Exception {
         String[] lines = manyLines(700);
         importFile(write(List.of(lines).subList(0, 450).toArray(new String[0])));
 
@@ -93,7 +93,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_secondFileWithEqualLines_addsThem() throws Exception {
+    void import_identicalLinesFromAnotherSource_areAdded() throws Exception {
         Path january = Files.write(directory.resolve("januar-größe.jsonl"), List.of(manyLines(9)));
         Path february = Files.write(directory.resolve("客户.jsonl"), List.of(manyLines(9)));
         Path packed = Files.createDirectory(directory.resolve("old")).resolve("客户.jsonl.GZ");
@@ -109,9 +109,9 @@ final class ImportExportTest {
         assertThat(importFile(january, "--source", "März").out()).contains("0 new");
     }
 
-    /** The ids are those that commit 01e81964 made of these lines. */
+    /** The expected ids are those that releases without source names derived from these lines. */
     @Test
-    void import_fileThatAnOlderReleaseBegan_goesOnWithItsIds() throws Exception {
+    void import_startedByOlderRelease_keepsLegacyEventIds() throws Exception {
         String line = "{\"stream\":\"s\",\"name\":\"N\"}";
         String id = "f606dfb5-d8a4-82b0-a5cb-0fc2436d0947";
         importFile(write(line.replace("}", ",\"event_id\":\"" + id + "\"}")));
@@ -128,7 +128,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void linesOfUsers_areLeftOutUnlessAskedFor() throws Exception {
+    void usersStream_isSkippedWithoutUsersOption() throws Exception {
         Path file = write(line("a", 0), "{\"stream\":\"$users\",\"name\":\"UserSet\"}");
 
         CommandRun run = importFile(file);
@@ -143,7 +143,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void linesOfRules_areLeftOut_butNotAClientsStreamOfThatName() throws Exception {
+    void retentionPolicyLines_areSkipped_unlessWrittenByAClient() throws Exception {
         String start = "{\"stream\":\"$retention\",\"name\":\"RuleSet\"";
         Path file =
                 write(
@@ -156,7 +156,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void requestsOfWorkers_areLeftOutUnlessNamed() throws Exception {
+    void consumerGroupStreams_areExportedOnlyIfSelected() throws Exception {
         assertThat(importFile(write(line("a", 0), line("$pending-a", 0))).exitCode()).isZero();
 
         assertThat(exported()).hasSize(1);
@@ -166,7 +166,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_packedFile_isUnpacked() throws Exception {
+    void import_gzipFile_isDecompressed() throws Exception {
         Path file = directory.resolve("events");
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
             out.write("{\"stream\":\"s\",\"name\":\"N\"}\r\n".getBytes(StandardCharsets.UTF_8));
@@ -181,11 +181,10 @@ final class ImportExportTest {
                 "MAILBOXFULL queue of bucket 0 is full; nothing was done, try again",
                 "UNKNOWN outcome unknown, partition 3 has lost its leader"
             })
-    void import_appendsAreRefusedNowAndThen_keepsOrderWithinStreams(String refusal)
-            throws Exception {
-        server.refusal = refusal;
+    void import_intermittentRejections_keepsOrderWithinStreams(String error) throws Exception {
+        server.error = error;
         AtomicInteger appends = new AtomicInteger();
-        server.refuse = _ -> appends.incrementAndGet() % 7 == 0;
+        server.rejectAppends = _ -> appends.incrementAndGet() % 7 == 0;
         String[] lines = manyLines(400);
 
         assertThat(importFile(write(lines)).out()).contains("400 new, 0 already there, 0 failed");
@@ -193,7 +192,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_connectionBreaks_goesOnWhereItWas() throws Exception {
+    void import_connectionBreaks_reconnectsAndResumes() throws Exception {
         server.appendsUntilCut = 333;
         String[] lines = manyLines(600);
 
@@ -202,8 +201,8 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_serverStaysFull_givesUpWithItsWords() throws Exception {
-        server.refuse = _ -> true;
+    void import_serverStaysOverloaded_timesOutWithServerError() throws Exception {
+        server.rejectAppends = _ -> true;
 
         CommandRun run = importFile(write(manyLines(3)), "--retry-seconds", "0");
 
@@ -211,12 +210,12 @@ final class ImportExportTest {
         assertThat(run.err()).contains("was rejecting appends: MAILBOXFULL queue of bucket 0");
     }
 
-    /** The events after a refused one are refused, too, for another reason. */
+    /** The appends after the rejected one fail with WRONGVER, which must not hide the cause. */
     @Test
-    void import_diskStaysFull_saysThatAndNotWhatFollowsFromIt() throws Exception {
+    void import_diskStaysFull_reportsDiskErrorNotVersionConflict() throws Exception {
         AtomicInteger appends = new AtomicInteger();
-        server.refuse = _ -> appends.incrementAndGet() == 1;
-        server.refusal = "DBOPFAILED database operation failed: disk full, 0 bytes are left";
+        server.rejectAppends = _ -> appends.incrementAndGet() == 1;
+        server.error = "DBOPFAILED database operation failed: disk full, 0 bytes are left";
 
         CommandRun run =
                 importFile(write(line("a", 0), line("a", 1), line("a", 2)), "--retry-seconds", "0");
@@ -226,7 +225,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_badLine_stopsThere() throws Exception {
+    void import_invalidLine_stopsAtThatLine() throws Exception {
         Path file = write(line("a", 0), "{\"stream\":\"a\"}", line("a", 1));
 
         CommandRun run = importFile(file);
@@ -238,7 +237,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_badLinesSkipped_goesOn() throws Exception {
+    void import_skipBad_continuesAfterInvalidLines() throws Exception {
         Path file = write(line("a", 0), "oops", "{}", line("a", 1));
 
         CommandRun run = importFile(file, "--skip-bad");
@@ -249,7 +248,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_fileAsEditorsSaveIt_isReadAsAnyOther() throws Exception {
+    void import_bomCrlfAndBlankLines_areIgnored() throws Exception {
         String text =
                 "\ufeff%s\r\n\r\n  \t\n\ufeff%s\n\n%s"
                         .formatted(line("a", 0), line("a", 1), line("a", 2));
@@ -259,14 +258,14 @@ final class ImportExportTest {
         assertThat(run.err()).isEmpty();
         assertThat(run.out()).startsWith("3 events in ").contains(": 3 new, ");
         assertOrderIsThatOf(line("a", 0), line("a", 1), line("a", 2));
-        // Packed lines are those of a plain file.
+        // The derived ids must equal those of the same lines without BOMs and CRs.
         Path plain = write(line("a", 0), line("a", 1), line("a", 2));
         assertThat(importFile(plain, "--source", "EVENTS.JSONL").out())
                 .contains("0 new, 3 already there");
     }
 
     @Test
-    void import_utf16_isRefusedByName() throws Exception {
+    void import_utf16File_isRejectedWithEncodingName() throws Exception {
         Path file = directory.resolve("events.jsonl");
         Files.write(file, ("\ufeff" + line("a", 0)).getBytes(StandardCharsets.UTF_16LE));
 
@@ -277,7 +276,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_packedFileWithSomethingBehind_failsAndKeepsWhatWasGood() throws Exception {
+    void import_gzipWithTrailingGarbage_failsAfterImportingValidLines() throws Exception {
         Path file = directory.resolve("events.jsonl.gz");
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
             out.write((line("a", 0) + "\n").getBytes(StandardCharsets.UTF_8));
@@ -295,9 +294,9 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_payloadBeyondTheLimit_isThatLinesError() throws Exception {
-        server.refuse = "bad"::equals;
-        server.refusal = "ERR argument of 33554433 bytes is larger than the limit of 33554432";
+    void import_oversizedPayload_failsOnlyThatLine() throws Exception {
+        server.rejectAppends = "bad"::equals;
+        server.error = "ERR argument of 33554433 bytes is larger than the limit of 33554432";
 
         CommandRun run = importFile(write(line("bad", 0), line("a", 0)), "--skip-bad");
         assertThat(run.exitCode()).isZero();
@@ -306,9 +305,9 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_eventThatTheServerRefuses_isReportedWithItsLine() throws Exception {
-        server.refuse = "bad"::equals;
-        server.refusal = "INVALIDARG no";
+    void import_rejectedEvent_isReportedWithLineNumber() throws Exception {
+        server.rejectAppends = "bad"::equals;
+        server.error = "INVALIDARG no";
         Path file = write(line("a", 0), line("bad", 0), line("a", 1));
 
         CommandRun stopped = importFile(file);
@@ -322,7 +321,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_noServer_saysSo() throws Exception {
+    void import_unreachableServer_fails() throws Exception {
         server.close();
 
         CommandRun run = importFile(write(line("a", 0)));
@@ -332,7 +331,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_missingFile_saysSo() {
+    void import_missingFile_fails() {
         CommandRun run = importFile(directory.resolve("none"));
 
         assertThat(run.exitCode()).isEqualTo(1);
@@ -340,9 +339,9 @@ final class ImportExportTest {
     }
 
     @Test
-    void exportOfAnImport_givesTheSameEvents() throws Exception {
+    void exportThenImport_preservesEvents() throws Exception {
         importFile(write(oddEvents()));
-        List<FakeServer.Stored> before = server.events();
+        List<FakeServer.StoredEvent> before = server.events();
         Path exported = directory.resolve("out.jsonl.gz");
 
         CommandRun run = export("--output", exported.toString());
@@ -358,9 +357,9 @@ final class ImportExportTest {
                 .containsExactlyInAnyOrderElementsOf(before);
     }
 
-    /** A control character takes six in JSON; a line would be much longer than its event. */
+    /** JSON escapes a control character as six characters, so export must use base64. */
     @Test
-    void exportOfControlCharacters_isNotMuchLongerThanTheyAre() throws Exception {
+    void export_controlCharacters_staysBelowTwiceTheirSize() throws Exception {
         int length = 1 << 20;
         String escaped =
                 "{\"stream\":\"s\",\"name\":\"N\",\"payload\":\"%s\"}"
@@ -375,7 +374,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void exportOfAnyPayload_isReadAgain() throws Exception {
+    void exportThenImport_preservesRandomPayloads() throws Exception {
         long seed = Long.getLong("sierra.seed", System.nanoTime());
         Random random = new Random(seed);
         try (RespClient client =
@@ -385,7 +384,7 @@ final class ImportExportTest {
                 client.call("EAPPEND", "s", "N", "EVENT_ID", new UUID(seed, i), "PAYLOAD", payload);
             }
         }
-        List<FakeServer.Stored> before = server.events();
+        List<FakeServer.StoredEvent> before = server.events();
         Path exported = directory.resolve("out.jsonl");
         assertThat(export("-o", exported.toString()).exitCode()).isZero();
 
@@ -398,7 +397,7 @@ final class ImportExportTest {
                 .isEqualTo(before);
     }
 
-    /** Joins pieces of JSON and others, so that many payloads are nearly JSON. */
+    /** Concatenates random JSON fragments, so that many payloads are almost valid JSON. */
     private static String randomPayload(Random random) {
         List<String> pieces =
                 List.of(
@@ -474,14 +473,14 @@ final class ImportExportTest {
         "yesterday, the time must be milliseconds since 1970 or a time like 2024-05-06T07:08:09Z",
         "2024-05-01T00:00, the time must have an offset"
     })
-    void export_timeThatIsNone_isWrongUsage(String time, String reason) {
+    void export_invalidTime_isUsageError(String time, String reason) {
         CommandRun run = export("--from-time", time);
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err()).contains("'--from-time'", reason.replace("\\", ""));
     }
 
     @Test
-    void export_streamThatIsNotThere_isEmptyAndSaysSo() throws Exception {
+    void export_missingStream_writesEmptyFileAndWarns() throws Exception {
         Path file = Files.writeString(directory.resolve("out.jsonl"), "of yesterday");
 
         CommandRun run = export("--stream", "größe", "-o", file.toString());
@@ -490,9 +489,9 @@ final class ImportExportTest {
         assertThat(file).isEmptyFile();
     }
 
-    /** picocli would take a file of that name for more arguments. */
+    /** By default picocli would expand {@code @name} as an argument file. */
     @Test
-    void argumentThatBeginsWithAt_isTakenAsItIs() throws Exception {
+    void argumentStartingWithAtSign_isTakenLiterally() throws Exception {
         Path file = Files.writeString(directory.resolve("x"), "--help");
 
         assertThat(run("import", new String[0], "@" + file).err())
@@ -502,7 +501,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void export_nameOfAPackedFile_isThatInAnyCase() throws Exception {
+    void export_upperCaseGzSuffix_enablesCompression() throws Exception {
         importFile(write(line("a", 0)));
         Path file = directory.resolve("EVENTS.JSONL.GZ");
 
@@ -516,7 +515,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void export_streamAndPartition_areOnlyThose() throws Exception {
+    void export_streamOrPartitionOption_selectsOnlyItsEvents() throws Exception {
         String key = "\"partition_key\":\"00000000-0000-0000-8000-000000000000\"";
         importFile(
                 write(
@@ -542,7 +541,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void export_lineOfAnEvent_isAsDocumented() throws Exception {
+    void export_lineFormat_matchesDocumentation() throws Exception {
         importFile(
                 write(
                         "{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":5,\"payload\":{\"a\":1.0},"
@@ -551,7 +550,7 @@ final class ImportExportTest {
 
         export("-o", file.toString());
 
-        FakeServer.Stored event = server.events().getFirst();
+        FakeServer.StoredEvent event = server.events().getFirst();
         assertThat(Files.readString(file))
                 .isEqualTo(
                         ("{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":5,\"payload\":{\"a\":1.0},"
@@ -562,18 +561,18 @@ final class ImportExportTest {
     }
 
     @Test
-    void export_ofDamagedEvents_saysWhatTheServerSays() {
-        server.refusal = "READERR read error: data.evts at offset 64: checksum";
-        server.refusesReads = true;
+    void export_readError_reportsServerMessage() {
+        server.error = "READERR read error: data.evts at offset 64: checksum";
+        server.rejectsReads = true;
 
         CommandRun run = export("--output", directory.resolve("out.jsonl").toString());
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
-                .isEqualTo("sierradb: the server returned an error: " + server.refusal + "\n");
+                .isEqualTo("sierradb: the server returned an error: " + server.error + "\n");
     }
 
     @Test
-    void export_selectionsThatExcludeEachOther_areWrongUsage() {
+    void export_conflictingOptions_areUsageErrors() {
         assertThat(export("--stream", "a", "--partition", "1").exitCode()).isEqualTo(2);
         assertThat(export("--partition-key", "x").exitCode()).isEqualTo(2);
     }
@@ -637,7 +636,7 @@ final class ImportExportTest {
 
     private void assertOrderIsThatOf(String... lines) {
         for (String stream :
-                server.events().stream().map(FakeServer.Stored::stream).distinct().toList()) {
+                server.events().stream().map(FakeServer.StoredEvent::stream).distinct().toList()) {
             List<String> expected =
                     List.of(lines).stream()
                             .filter(line -> line.contains("\"" + stream + "\""))

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every command that talks to a server, against one that speaks only TLS. */
+/** Tests the TLS options of the network commands against a TLS-only server. */
 @IntegrationTest
 final class ServerOptionsTest {
     @TempDir static Path home;
@@ -64,7 +64,7 @@ final class ServerOptionsTest {
         return CommandRun.of(home, arguments.toArray(String[]::new));
     }
 
-    private static String runWell(String... command) {
+    private static String runSuccessfully(String... command) {
         CommandRun run =
                 run(
                         List.of(command),
@@ -80,34 +80,34 @@ final class ServerOptionsTest {
     }
 
     @Test
-    void allCommands_speakTls() throws Exception {
+    void allNetworkCommands_workOverTls() throws Exception {
         Path file = home.resolve("events.jsonl");
         Files.writeString(file, "{\"stream\":\"s\",\"name\":\"E\"}\n".repeat(3));
 
-        assertThat(runWell("import", file.toString())).contains("3 new");
-        runWell("export", "-o", home.resolve("out.jsonl").toString());
+        assertThat(runSuccessfully("import", file.toString())).contains("3 new");
+        runSuccessfully("export", "-o", home.resolve("out.jsonl").toString());
         assertThat(home.resolve("out.jsonl")).content().hasLineCount(3);
-        assertThat(runWell("backup", home.resolve("target").toString())).contains(": 3 events in");
-        assertThat(runWell("cluster", "status")).contains("is not part of a cluster");
+        assertThat(runSuccessfully("backup", home.resolve("target").toString())).contains(": 3 events in");
+        assertThat(runSuccessfully("cluster", "status")).contains("is not part of a cluster");
     }
 
-    private static String whyNot(String... options) {
+    private static String errorOf(String... options) {
         CommandRun run = run(List.of("cluster", "status"), options);
         assertThat(run.exitCode()).isNotZero();
         return run.err();
     }
 
     @Test
-    void whatIsWrong_isSaid() {
+    void tlsMisconfiguration_isExplained() {
         String trusted = identity.certificate().toString();
-        assertThat(whyNot()).contains("--tls");
-        assertThat(whyNot("--tls")).contains("not signed by a trusted authority", "--cacert");
-        assertThat(whyNot("--cacert", trusted)).contains("certificate");
-        assertThat(whyNot("--cacert", home.resolve("none").toString()))
+        assertThat(errorOf()).contains("--tls");
+        assertThat(errorOf("--tls")).contains("not signed by a trusted authority", "--cacert");
+        assertThat(errorOf("--cacert", trusted)).contains("certificate");
+        assertThat(errorOf("--cacert", home.resolve("none").toString()))
                 .contains("--cacert = " + home.resolve("none") + ": no such file");
-        assertThat(whyNot("--tls", "--key", client.key().toString())).contains("--cert");
+        assertThat(errorOf("--tls", "--key", client.key().toString())).contains("--cert");
         assertThat(
-                        whyNot(
+                        errorOf(
                                 "--cert",
                                 client.certificate().toString(),
                                 "--key",

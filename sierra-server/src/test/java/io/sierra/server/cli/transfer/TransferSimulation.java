@@ -28,13 +28,13 @@ public final class TransferSimulation {
         try {
             SplittableRandom random = new SplittableRandom(seed);
             boolean compacts = random.nextInt(4) > 0;
-            try (TransferStore target = new TransferStore(directory.resolve("target"), compacts)) {
+            try (TransferServerFixture target = new TransferServerFixture(directory.resolve("target"), compacts)) {
                 if (seed % 2 == 0) {
-                    new FeedScenario(random, trace, directory, target, compacts).run();
+                    new RepeatedImportScenario(random, trace, directory, target, compacts).run();
                 } else {
-                    try (TransferStore source =
-                            new TransferStore(directory.resolve("source"), compacts)) {
-                        new MoveScenario(random, trace, directory, source, target, compacts).run();
+                    try (TransferServerFixture source =
+                            new TransferServerFixture(directory.resolve("source"), compacts)) {
+                        new StoreMigrationScenario(random, trace, directory, source, target, compacts).run();
                     }
                 }
             }

@@ -8,13 +8,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The first seeds of {@code bin/simulate --transfer}. */
+/** Runs the first few seeds of {@code bin/simulate --transfer}. */
 @IntegrationTest
 final class TransferSimulationTest {
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
     @Scaled
-    void exportAndImport_displaceNoEvent_andBringNoDeletedOneBack() {
+    void exportAndImport_neitherLoseEventsNorResurrectDeletedOnes() {
         SimulationRun.assertPasses(
                 TransferSimulation.OPTION, TransferSimulation::run, Seeds.from(0, 4, 30));
     }

@@ -4,7 +4,7 @@ import io.sierra.storage.segment.SegmentId;
 
 /** File names in a backup target, relative to its directory. */
 public final class TargetLayout {
-    /** File with the id of the store that all backups are of. */
+    /** The file that holds the id of the backed-up store. */
     public static final String STORE_ID = "store-id";
 
     /** Directory with a subdirectory for each bucket. */
@@ -19,7 +19,7 @@ public final class TargetLayout {
         return "%s/%05d".formatted(SEGMENTS, bucketId);
     }
 
-    /** File name of an undamaged, unpacked copy. */
+    /** Returns the file name of an intact, unpacked segment copy. */
     public static String copyName(int segmentNumber, String identity) {
         return "%010d-%s%s".formatted(segmentNumber, identity, COPY_SUFFIX);
     }

@@ -1,0 +1,58 @@
+package io.sierra.server.cli;
+
+import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.server.config.SettingsException;
+import io.sierra.storage.WrongSettingException;
+import io.sierra.storage.io.UnreachableException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+
+/** Turns the exception of a failed command into an error message for the user. */
+final class FailurePrinter {
+    private FailurePrinter() {}
+
+    /** Explains why a directory is unusable; file system exceptions often name only the path. */
+    static String reasonOf(IOException failure) {
+        return switch (failure) {
+            case AccessDeniedException denied -> "permission denied: " + denied.getFile();
+            case FileAlreadyExistsException file -> file.getFile() + " is not a directory";
+            case NoSuchFileException missing when missing.getReason() == null ->
+                    missing.getFile() + " does not exist and cannot be created";
+            default -> failure.getMessage() == null ? failure.toString() : failure.getMessage();
+        };
+    }
+
+    /** Prints a one-line message for an expected failure, and a stack trace for any other. */
+    static void print(Exception failure, PrintWriter err) {
+        String text =
+                switch (failure) {
+                    case SettingsException settings -> String.valueOf(settings.getMessage());
+                    case CommandFailedException failed -> String.valueOf(failed.getMessage());
+                    case AccessDeniedException denied ->
+                            "permission denied: "
+                                    + denied.getFile()
+                                    + "; run the command as the user that runs the server";
+                    case NoSuchFileException missing -> missing.getFile() + ": no such file";
+                    case FileSystemException system -> String.valueOf(system.getMessage());
+                    case UnreachableException unreachable ->
+                            String.valueOf(unreachable.getMessage());
+                    case WrongSettingException setting -> String.valueOf(setting.getMessage());
+                    case IOException io when io.getClass() == IOException.class ->
+                            String.valueOf(io.getMessage());
+                    case IOException io when io.getClass().getName().startsWith("io.sierra.") ->
+                            reasonOf(io);
+                    case IOException io -> io.toString();
+                    default -> null;
+                };
+        if (text == null) {
+            failure.printStackTrace(err);
+        } else {
+            err.println("sierradb: " + text);
+        }
+        err.flush();
+    }
+}

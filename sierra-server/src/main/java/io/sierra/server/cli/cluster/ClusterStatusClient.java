@@ -1,0 +1,172 @@
+package io.sierra.server.cli.cluster;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.ClusterStatus.Member;
+import io.sierra.server.cli.transfer.RemoteServer;
+import io.sierra.server.cli.transfer.ServerInfo;
+import io.sierra.server.config.HostAndPort;
+import io.sierra.server.info.ClusterInfo;
+import io.sierra.server.info.Contact;
+import io.sierra.server.info.NextRestart;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Queries the nodes of a cluster for their status, starting from one seed node. */
+final class ClusterStatusClient {
+    private static final Duration SEED_TIMEOUT = Duration.ofSeconds(10);
+
+    /**
+     * Timeout for nodes other than the seed, which only contribute their lag and may be unreachable
+     * from this machine. The first TLS login can take over a second on a busy node.
+     */
+    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final Pattern CLOCK_JUMP =
+            Pattern.compile("^retention_clock_jump_ms:(-?[1-9]\\d{0,17})$", Pattern.MULTILINE);
+
+    private final RemoteServer seed;
+    private final Set<Integer> unwritable = new HashSet<>();
+    private final Map<Integer, ColdStorageUsage> archives = new TreeMap<>();
+    private final Map<Integer, Long> clockJumps = new TreeMap<>();
+    private final Map<Integer, String> rejections = new TreeMap<>();
+
+    /** Nodes that responded to their last request, with a status or with an error. */
+    private final Map<Integer, RemoteServer> responding = new TreeMap<>();
+
+    /** True if the seed advertises its TLS address as its client address; assumed for all nodes. */
+    private boolean areClientAddressesTls;
+
+    ClusterStatusClient(RemoteServer seed) {
+        this.seed = seed;
+    }
+
+    /** Returns the seed's status, or empty if the seed is a standalone server. */
+    Optional<ClusterStatus> query() throws IOException {
+        Optional<ClusterStatus> status = query(seed, SEED_TIMEOUT);
+        if (status.isPresent()) {
+            Member node = status.get().nodes().get(status.get().nodeIndex());
+            areClientAddressesTls =
+                    node.release().tellsTlsAddress()
+                            ? node.clientAddress().equals(node.tlsAddress())
+                            : node.clientAddress().endsWith(":" + seed.address().port());
+        }
+        return status;
+    }
+
+    /** Returns how to connect to a node: over TLS if and only if the seed is queried over TLS. */
+    Contact contactOf(Member member) {
+        return seed.tls() == null
+                ? Contact.plain(member)
+                : Contact.byTls(member, areClientAddressesTls);
+    }
+
+    /** Returns the status from the first node that responds, since the seed may be restarting. */
+    Optional<ClusterStatus> queryAnyNode(ClusterStatus last) {
+        List<RemoteServer> servers = new ArrayList<>(List.of(seed));
+        last.nodes().forEach(member -> serverOf(member).ifPresent(servers::add));
+        for (RemoteServer each : servers) {
+            try {
+                Optional<ClusterStatus> status = query(each, PEER_TIMEOUT);
+                if (status.isPresent()) {
+                    return status;
+                }
+            } catch (IOException _) {
+                // Try the next node.
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns {@code status} followed by the status of every other reachable node. */
+    List<ClusterStatus> queryAllNodes(ClusterStatus status) {
+        List<ClusterStatus> statuses = new ArrayList<>(List.of(status));
+        rejections.clear();
+        responding.keySet().retainAll(Set.of(status.nodeIndex()));
+        for (Member member : status.nodes()) {
+            if (member.takesPart() && member.index() != status.nodeIndex()) {
+                serverOf(member).flatMap(peer -> queryPeer(member, peer)).ifPresent(statuses::add);
+            }
+        }
+        return statuses;
+    }
+
+    private Optional<ClusterStatus> queryPeer(Member member, RemoteServer peer) {
+        try {
+            return query(peer, PEER_TIMEOUT);
+        } catch (RespValue.RefusedException e) {
+            rejections.put(member.index(), String.valueOf(e.getMessage()));
+            responding.put(member.index(), peer);
+        } catch (IOException _) {
+            // The node's lag stays unknown, which the report shows.
+        }
+        return Optional.empty();
+    }
+
+    /** Decides whether the next node can be restarted, from two successive rounds of queries. */
+    NextRestart nextRestart(List<ClusterStatus> before, List<ClusterStatus> now) {
+        return NextRestart.of(before, now, unwritable, this::contactOf, rejections);
+    }
+
+    /** Returns a warning if only some of the responding nodes require a password. */
+    Optional<String> passwordWarning() {
+        return PasswordMismatchCheck.warning(responding, PEER_TIMEOUT);
+    }
+
+    /** Returns the cold storage usage by node, as of each node's last response. */
+    Map<Integer, ColdStorageUsage> archives() {
+        return archives;
+    }
+
+    /**
+     * Returns the clock jump in milliseconds of each node that is waiting for {@code ERETAIN
+     * CLOCK}, as of its last response. A standalone server counts as node 0.
+     */
+    Map<Integer, Long> clockJumps() {
+        return clockJumps;
+    }
+
+    private Optional<RemoteServer> serverOf(Member member) {
+        Contact contact = contactOf(member);
+        if (!contact.obstacle().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(seed.at(HostAndPort.parse(contact.address())));
+        } catch (IllegalArgumentException _) {
+            return Optional.empty(); // the node never joined, so it has no address
+        }
+    }
+
+    private Optional<ClusterStatus> query(RemoteServer node, Duration timeout) throws IOException {
+        String info = ServerInfo.ask(node, timeout, "INFO", "cluster", "persistence");
+        try {
+            Optional<ClusterStatus> status = ClusterInfo.parse(info);
+            status.ifPresent(of -> responding.put(of.nodeIndex(), node));
+            status.map(ClusterStatus::nodeIndex)
+                    .ifPresent(
+                            info.contains("aof_last_write_status:err")
+                                    ? unwritable::add
+                                    : unwritable::remove);
+            status.ifPresent(of ->
+                    archives.compute(
+                            of.nodeIndex(), (_, _) -> ColdStorageUsage.in(info).orElse(null)));
+            Matcher jump = CLOCK_JUMP.matcher(info);
+            clockJumps.compute(
+                    status.map(ClusterStatus::nodeIndex).orElse(0),
+                    (_, _) -> jump.find() ? Long.valueOf(jump.group(1)) : null);
+            return status;
+        } catch (IllegalArgumentException e) {
+            throw new IOException("cannot parse the reply to INFO cluster: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package io.sierra.server.cli.cluster;
+
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.ClusterStatus.Conflict;
+import java.io.PrintWriter;
+import java.util.Collection;
+
+/** Reports conflicting events, which one node has but the rest of the cluster does not. */
+final class ConflictPrinter {
+    private ConflictPrinter() {}
+
+    /** Prints one line per node and partition with conflicts, then how to export the events. */
+    static void print(Collection<ClusterStatus> statuses, PrintWriter out) {
+        if (statuses.stream().allMatch(status -> status.conflicts().isEmpty())) {
+            return;
+        }
+        out.printf(
+                "%nevents that conflict with the other nodes, because a disk was rolled back to an"
+                        + " older state:%n");
+        for (ClusterStatus status : statuses) {
+            for (Conflict conflict : status.conflicts()) {
+                long events = conflict.endSequence() - conflict.firstSequence();
+                out.printf(
+                        "  node %d, partition %d: %s%n",
+                        status.nodeIndex(),
+                        conflict.partition(),
+                        events == 0
+                                ? "no conflicting events, only the log differs"
+                                : events + " starting at sequence " + conflict.firstSequence());
+            }
+        }
+        out.println(
+                "to export these events, run `sierradb dump --partition N --from SEQUENCE"
+                        + " --for-import` on that node");
+    }
+}

@@ -1,0 +1,21 @@
+package io.sierra.server.cli.store;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Limits the read rate.
+ *
+ * @param bytesPerSecond maximum read rate, or {@link #UNLIMITED}
+ */
+record ReadThrottle(long bytesPerSecond) {
+    static final long UNLIMITED = 0;
+
+    /** Sleeps until the average rate of {@code readBytes} over {@code seconds} meets the limit. */
+    void await(long readBytes, double seconds) {
+        if (bytesPerSecond != UNLIMITED) {
+            double secondsAhead = (double) readBytes / bytesPerSecond - seconds;
+            LockSupport.parkNanos((long) (secondsAhead * TimeUnit.SECONDS.toNanos(1)));
+        }
+    }
+}

@@ -1,0 +1,317 @@
+package io.sierra.server.cli.store;
+
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.storage.Features;
+import io.sierra.storage.check.FrameScan;
+import io.sierra.storage.check.FrameScan.Step;
+import io.sierra.storage.check.SegmentFile;
+import io.sierra.storage.check.SegmentFile.Kind;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.index.SegmentStreams;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Scans segment files and prints the selected frames or events, and every corrupt range. Events are
+ * printed as they will be after compaction.
+ */
+final class SegmentDumper {
+    private final FramePrinter printer;
+    private final Range range;
+    private final boolean withEvents;
+    private final ReadProgress progress;
+    private final TombstoneFilter tombstones;
+    private boolean foundCorruption;
+
+    /** True when dumping frames, false when dumping the events of a partition or stream. */
+    private boolean isFrameDump;
+
+    /**
+     * File offsets of replaced log entries in the current segment, which compaction will remove.
+     */
+    private Set<Long> replacedOffsets = Set.of();
+
+    /** The requested range, both ends inclusive. */
+    record Range(long first, long last) {
+        boolean contains(long number) {
+            return first <= number && number <= last;
+        }
+    }
+
+    /**
+     * Creates a dumper.
+     *
+     * @param range the file offsets, partition sequences or stream versions to print
+     * @param withEvents whether to print the events inside each frame
+     */
+    SegmentDumper(FramePrinter printer, Range range, boolean withEvents, ReadProgress progress) {
+        this.printer = printer;
+        this.range = range;
+        this.withEvents = withEvents;
+        this.progress = progress;
+        this.tombstones = new TombstoneFilter(progress);
+    }
+
+    /** Returns true if a scan found corrupt data or a missing segment. */
+    boolean foundCorruption() {
+        return foundCorruption;
+    }
+
+    /** Receives each intact frame of a scan. */
+    private interface FrameHandler {
+        void handle(String file, FrameReader frame) throws IOException;
+    }
+
+    /**
+     * Prints the frames of one segment file, which need not be in a store.
+     *
+     * @param store the store that the file belongs to, or null if the user specified none
+     * @param onIsolated called if events are printed without the tombstones of other segments
+     */
+    void file(Path path, @Nullable Path store, Runnable onIsolated) throws IOException {
+        isFrameDump = true;
+        StandaloneSegmentFile segment = segmentAt(path);
+        if (withEvents) {
+            List<List<StandaloneSegmentFile>> logs = relatedLogs(segment, store);
+            if (logs.isEmpty()) {
+                onIsolated.run();
+            }
+            tombstones.loadAll(List.of(segment));
+            Optional<List<Position>> nextCheckpoint = Optional.empty();
+            for (List<StandaloneSegmentFile> log : logs) {
+                tombstones.loadAll(log);
+                for (StandaloneSegmentFile other : log) {
+                    if (nextCheckpoint.isEmpty() && other.id().equals(segment.id().next())) {
+                        nextCheckpoint = other.checkpoint();
+                    }
+                }
+            }
+            if (!tombstones.isEmpty()) {
+                replacedOffsets =
+                        ReplacedEntryFinder.find(
+                                segment.scan(path.toString(), progress), nextCheckpoint);
+            }
+        }
+        walk(path.toString(), segment.scan(path.toString(), progress), this::printFrame);
+    }
+
+    private static List<List<StandaloneSegmentFile>> relatedLogs(
+            StandaloneSegmentFile segment, @Nullable Path store) throws IOException {
+        List<List<StandaloneSegmentFile>> logs = new ArrayList<>(segment.enclosingLogs());
+        if (store != null) {
+            List<StandaloneSegmentFile> log = segment.logIn(store);
+            if (log.isEmpty() && logs.isEmpty()) {
+                throw new CommandFailedException(
+                        segment.path() + " does not belong to the store in " + store);
+            }
+            if (!logs.contains(log)) {
+                logs.add(log);
+            }
+        }
+        return logs;
+    }
+
+    private static StandaloneSegmentFile segmentAt(Path path) throws IOException {
+        Path absolute = path.toAbsolutePath().normalize();
+        if (absolute.getParent() == null) {
+            throw new CommandFailedException(path + " is not a file");
+        }
+        try {
+            return StandaloneSegmentFile.of(absolute);
+        } catch (CorruptSegmentException e) {
+            throw new CommandFailedException(
+                    e.getMessage()
+                            + ": the file is not a segment, or its header is corrupt; for a segment"
+                            + " of a store, use --dir with --bucket and --segment",
+                    e);
+        }
+    }
+
+    /** Prints frames of a bucket, or of one of its segments. */
+    void bucket(StoreFiles store, int bucketId, @Nullable Integer segmentNumber)
+            throws IOException {
+        isFrameDump = true;
+        List<SegmentFile> segments = store.segments(bucketId);
+        if (segmentNumber != null && (segmentNumber < 0 || segmentNumber >= segments.size())) {
+            throw new CommandFailedException(
+                    "bucket %d has no segment %d, only 0 to %d"
+                            .formatted(bucketId, segmentNumber, segments.size() - 1));
+        }
+        if (withEvents) {
+            tombstones.loadPending(store, bucketId);
+        }
+        walk(
+                store,
+                segmentNumber == null ? segments : List.of(segments.get(segmentNumber)),
+                this::printFrame);
+    }
+
+    /** Prints the events of a partition whose sequences are in the range. */
+    void partition(StoreFiles store, int partitionId) throws IOException {
+        int bucketId = store.partitioning().bucketOf(partitionId);
+        tombstones.loadPending(store, bucketId);
+        List<SegmentFile> segments = new ArrayList<>();
+        for (SegmentFile segment : store.segments(bucketId)) {
+            if (mayHaveSequences(store, segment, partitionId)) {
+                segments.add(segment);
+            }
+        }
+        walk(
+                store,
+                segments,
+                (file, frame) -> {
+                    if (frame.partitionId() == partitionId) {
+                        printEvents(
+                                file, frame, event -> range.contains(event.partitionSequence()));
+                    }
+                });
+    }
+
+    /** Prints the events of a stream whose versions are in the range. */
+    void stream(StoreFiles store, StreamId streamId, PartitionKey key) throws IOException {
+        int partitionId = store.partitioning().partitionOf(key);
+        int bucketId = store.partitioning().bucketOf(partitionId);
+        tombstones.loadPending(store, bucketId);
+        StreamKey stream = StreamKey.of(streamId, partitionId);
+        List<SegmentFile> segments = new ArrayList<>();
+        for (SegmentFile segment : store.segments(bucketId)) {
+            if (segment.kind() != Kind.SEALED
+                    || SegmentStreams.mayContain(
+                            store.device(),
+                            SegmentId.bucketDirectory(bucketId),
+                            segment.id().segmentNumber(),
+                            stream.high())) {
+                segments.add(segment);
+            }
+        }
+        walk(
+                store,
+                segments,
+                (file, frame) -> {
+                    if (frame.partitionId() == partitionId) {
+                        printEvents(
+                                file,
+                                frame,
+                                event ->
+                                        event.hasStreamId(streamId.utf8())
+                                                && range.contains(event.streamVersion()));
+                    }
+                });
+    }
+
+    /** Returns false only if checkpoints show that the segment has no sequence in the range. */
+    private boolean mayHaveSequences(StoreFiles store, SegmentFile segment, int partitionId)
+            throws IOException {
+        if (!segment.hasFrames()) {
+            return true; // so that the missing segment is reported
+        }
+        long start = nextSequence(store, segment.id(), partitionId).orElse(0L);
+        long end =
+                segment.kind() == Kind.SEALED
+                        ? nextSequence(store, segment.id().next(), partitionId)
+                                .orElse(Long.MAX_VALUE)
+                        : Long.MAX_VALUE;
+        return start < end && start <= range.last() && range.first() < end;
+    }
+
+    private static Optional<Long> nextSequence(StoreFiles store, SegmentId id, int partitionId)
+            throws IOException {
+        return store.checkpoint(id)
+                .map(positions ->
+                        positions.stream()
+                                .filter(position -> position.partitionId() == partitionId)
+                                .mapToLong(Position::nextSequence)
+                                .findFirst()
+                                .orElse(0));
+    }
+
+    private void walk(StoreFiles store, List<SegmentFile> segments, FrameHandler handler)
+            throws IOException {
+        segments.forEach(segment -> progress.plan(segment.lengthBytes()));
+        for (SegmentFile segment : segments) {
+            walk(store, segment, handler);
+        }
+    }
+
+    private void walk(StoreFiles store, SegmentFile segment, FrameHandler handler)
+            throws IOException {
+        String name = store.describe(segment.id().dataFile());
+        switch (segment.kind()) {
+            case SEALED, OPEN -> {
+                replacedOffsets = replacedIn(store, segment);
+                walk(name, store.scan(segment, false, progress), handler);
+            }
+            case NOT_BEGUN -> {}
+            case MISSING -> {
+                foundCorruption = true;
+                printer.missing(name);
+            }
+        }
+    }
+
+    private Set<Long> replacedIn(StoreFiles store, SegmentFile segment) throws IOException {
+        if (tombstones.isEmpty() || !store.meta().features().contains(Features.REPLICAS)) {
+            return Set.of();
+        }
+        SegmentId next = segment.id().next();
+        Optional<List<Position>> nextCheckpoint =
+                segment.kind() == Kind.SEALED && store.device().exists(next.dataFile())
+                        ? store.checkpoint(next)
+                        : Optional.empty();
+        progress.plan(segment.lengthBytes());
+        return ReplacedEntryFinder.find(
+                store.scan(segment, /* uncached= */ false, progress), nextCheckpoint);
+    }
+
+    private void walk(String name, FrameScan scan, FrameHandler handler) throws IOException {
+        try (scan) {
+            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
+                if (step == Step.DAMAGE) {
+                    foundCorruption = true;
+                    printer.damage(name, scan.damage());
+                } else {
+                    handler.handle(name, scan.frame());
+                }
+            }
+            if (isFrameDump && (scan.hasTornTail() || range.contains(scan.fileOffset()))) {
+                printer.end(name, scan.fileOffset(), scan.hasTornTail());
+            }
+        }
+    }
+
+    private void printFrame(String file, FrameReader frame) throws IOException {
+        if (!range.contains(frame.fileOffset())) {
+            return;
+        }
+        printer.frame(file, frame);
+        if (withEvents && frame.kind().isLogEntry()) {
+            printEvents(file, frame, _ -> true);
+        }
+    }
+
+    private void printEvents(String file, FrameReader stored, Predicate<FrameReader> wanted)
+            throws IOException {
+        if (stored.kind().isLogEntry() && !replacedOffsets.contains(stored.fileOffset())) {
+            FrameReader frame = tombstones.applyTo(stored);
+            frame.rewindEvents();
+            while (frame.nextEvent()) {
+                if (wanted.test(frame) && !frame.isExpired()) {
+                    printer.event(file, frame);
+                }
+            }
+        }
+    }
+}

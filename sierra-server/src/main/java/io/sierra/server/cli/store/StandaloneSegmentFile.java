@@ -1,0 +1,140 @@
+package io.sierra.server.cli.store;
+
+import io.sierra.storage.backup.internal.TargetLayout;
+import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
+import io.sierra.storage.check.FrameScan;
+import io.sierra.storage.check.FrameScan.Step;
+import io.sierra.storage.check.SegmentFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** A segment file that is read by its path, without opening a store or a backup target. */
+record StandaloneSegmentFile(Path path, SegmentId id) {
+    /**
+     * Reads the segment id from the file's header.
+     *
+     * @throws CorruptSegmentException if the file has no valid segment header
+     */
+    static StandaloneSegmentFile of(Path path) throws IOException {
+        ByteBuffer head = ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES);
+        try (DeviceFile file = open(path)) {
+            file.read(head, 0);
+            return new StandaloneSegmentFile(
+                    path, SegmentHeader.decode(head, file.name()).segment());
+        }
+    }
+
+    /**
+     * Opens a scan of the segment's frames.
+     *
+     * @param name the file name to use in messages
+     */
+    FrameScan scan(String name, ReadProgress progress) throws IOException {
+        DeviceFile file = open(path);
+        progress.plan(file.size());
+        return FrameScan.of(file, id, name, SegmentFile.UNKNOWN_END, progress);
+    }
+
+    private static DeviceFile open(Path path) throws IOException {
+        try (Device directory = FileDevice.open(path.resolveSibling(""))) {
+            return directory.openForReading(String.valueOf(path.getFileName()));
+        }
+    }
+
+    /** Returns the partition positions at the segment's start, or empty if they are unreadable. */
+    Optional<List<Position>> checkpoint() throws IOException {
+        try (FrameScan scan =
+                FrameScan.of(open(path), id, path.toString(), SegmentFile.UNKNOWN_END, _ -> {})) {
+            return scan.next() == Step.FRAME && scan.frame().kind() == FrameKind.CHECKPOINT
+                    ? Optional.of(scan.frame().checkpoint())
+                    : Optional.empty();
+        }
+    }
+
+    /**
+     * Finds this segment and its successors in the enclosing store, cold storage directory or
+     * backup target. Each returned list is one consistent log.
+     */
+    List<List<StandaloneSegmentFile>> enclosingLogs() throws IOException {
+        for (Path root = path.getParent(); root != null; root = root.getParent()) {
+            List<StandaloneSegmentFile> log = logIn(ArchiveOwnerFile.ownerOf(root).orElse(root));
+            if (!log.isEmpty()) {
+                return List.of(log);
+            }
+            if (Files.exists(root.resolve(TargetLayout.STORE_ID))) {
+                // The copies come from different backups, so each one counts as a log of its own.
+                return copiesIn(root).stream().map(List::of).toList();
+            }
+        }
+        return List.of();
+    }
+
+    /** Returns a store's segments from this segment number on, or none for a different store. */
+    List<StandaloneSegmentFile> logIn(Path store) throws IOException {
+        List<StandaloneSegmentFile> log = new ArrayList<>();
+        for (String name : list(store.resolve(SegmentId.segmentsDirectory(id.bucketId())))) {
+            int number = SegmentId.numberOf(name);
+            if (number >= id.segmentNumber()) {
+                Path file = store.resolve(idWithNumber(number).dataFile());
+                if (Files.exists(file) || Files.isSymbolicLink(file)) {
+                    log.add(new StandaloneSegmentFile(file, idWithNumber(number)));
+                }
+            }
+        }
+        return ifSameStore(log);
+    }
+
+    private List<StandaloneSegmentFile> copiesIn(Path target) throws IOException {
+        Path directory = target.resolve(TargetLayout.segmentsDirectory(id.bucketId()));
+        List<StandaloneSegmentFile> copies = new ArrayList<>();
+        for (String name : list(directory)) {
+            int number = TargetLayout.segmentNumberOf(name);
+            if (number >= id.segmentNumber()) {
+                copies.add(
+                        new StandaloneSegmentFile(directory.resolve(name), idWithNumber(number)));
+            }
+        }
+        return ifSameStore(copies);
+    }
+
+    private static List<StandaloneSegmentFile> ifSameStore(List<StandaloneSegmentFile> files)
+            throws IOException {
+        for (StandaloneSegmentFile file : files) {
+            try {
+                if (of(file.path).id.equals(file.id)) {
+                    return files;
+                }
+            } catch (CorruptSegmentException _) {
+                // The header is corrupt, so let the next file decide.
+            }
+        }
+        return List.of();
+    }
+
+    private SegmentId idWithNumber(int number) {
+        return new SegmentId(id.bucketId(), number, id.storeSalt());
+    }
+
+    private static List<String> list(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(entry -> String.valueOf(entry.getFileName())).sorted().toList();
+        }
+    }
+}

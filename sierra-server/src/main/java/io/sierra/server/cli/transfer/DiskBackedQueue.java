@@ -1,0 +1,92 @@
+package io.sierra.server.cli.transfer;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** A queue of parsed lines in a temporary file. All lines must be added before any is taken. */
+final class DiskBackedQueue implements AutoCloseable {
+    private final TempFile file = new TempFile();
+    private final DataOutputStream out =
+            new DataOutputStream(new BufferedOutputStream(file.output()));
+    private @Nullable DataInputStream in;
+    private long size;
+
+    DiskBackedQueue() throws IOException {}
+
+    void add(ImportBatch.ImportItem item) throws IOException {
+        EventLine event = item.event();
+        Long timestamp = event.timestampMillis();
+        out.writeUTF(item.location().file());
+        out.writeLong(item.location().lineNumber());
+        out.writeUTF(event.stream());
+        out.writeUTF(event.name());
+        writeOptional(event.eventId());
+        writeOptional(event.partitionKey());
+        writeOptional(timestamp);
+        writeBytes(event.payload());
+        writeBytes(event.metadata());
+        out.writeLong(event.streamVersion());
+        out.writeInt(event.partitionId());
+        out.writeLong(event.partitionSequence());
+        size++;
+    }
+
+    private void writeOptional(@Nullable Object value) throws IOException {
+        out.writeUTF(value == null ? "" : value.toString());
+    }
+
+    private void writeBytes(byte[] bytes) throws IOException {
+        out.writeInt(bytes.length);
+        out.write(bytes);
+    }
+
+    /** Removes and returns the next batch of lines, which is empty at the end. */
+    List<ImportBatch.ImportItem> takeBatch() throws IOException {
+        if (in == null) {
+            out.flush();
+            in = new DataInputStream(new BufferedInputStream(file.input()));
+        }
+        List<ImportBatch.ImportItem> items = new ArrayList<>();
+        long bytes = 0;
+        for (; size > 0 && Importer.hasCapacity(items, bytes); size--) {
+            ImportBatch.ImportItem item = read(in);
+            bytes += item.event().payload().length + item.event().metadata().length;
+            items.add(item);
+        }
+        return items;
+    }
+
+    private static ImportBatch.ImportItem read(DataInputStream in) throws IOException {
+        EventFile.LineLocation location = new EventFile.LineLocation(in.readUTF(), in.readLong());
+        String stream = in.readUTF();
+        String name = in.readUTF();
+        String id = in.readUTF();
+        String key = in.readUTF();
+        String timestamp = in.readUTF();
+        return new ImportBatch.ImportItem(
+                location,
+                new EventLine(
+                        stream,
+                        name,
+                        id.isEmpty() ? null : UUID.fromString(id),
+                        key.isEmpty() ? null : UUID.fromString(key),
+                        timestamp.isEmpty() ? null : Long.valueOf(timestamp),
+                        /* payload= */ in.readNBytes(in.readInt()),
+                        /* metadata= */ in.readNBytes(in.readInt()),
+                        /* streamVersion= */ in.readLong(),
+                        /* partitionId= */ in.readInt(),
+                        /* partitionSequence= */ in.readLong()));
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

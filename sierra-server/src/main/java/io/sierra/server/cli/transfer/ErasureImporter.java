@@ -1,0 +1,193 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.server.groups.PositionStreams;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the erasure tombstones of an import file. Only the server may write tombstones, so each
+ * becomes an {@code EERASE}, which runs after all events are stored with their new versions.
+ *
+ * <p>Expiry tombstones are never applied: an export contains only the surviving events, which may
+ * now have the versions that such a tombstone names.
+ */
+final class ErasureImporter {
+    private static final Set<String> EXPIRY_EVENT_NAMES =
+            Set.of(Expiry.Trim.EVENT_NAME, Expiry.Prefix.EVENT_NAME);
+
+    /** A tombstone line and the stream versions that it erases. */
+    private record PendingErasure(
+            ImportBatch.ImportItem item,
+            String stream,
+            @Nullable UUID key,
+            VersionMapping.Range versions) {}
+
+    private final TombstoneIndex tombstones;
+    private final List<PendingErasure> erasures = new ArrayList<>();
+    private final VersionMapping versionMapping = new VersionMapping();
+
+    ErasureImporter(TombstoneIndex tombstones) {
+        this.tombstones = tombstones;
+    }
+
+    /** Returns true if the line is an erasure tombstone. */
+    static boolean isErasureTombstone(EventLine event) {
+        return event.name().equals(Erasure.EVENT_NAME) && isInTombstoneStream(event);
+    }
+
+    /** Returns true if the line is an expiry tombstone, written by a trim or a retention policy. */
+    static boolean isExpiryTombstone(EventLine event) {
+        return EXPIRY_EVENT_NAMES.contains(event.name()) && isInTombstoneStream(event);
+    }
+
+    private static boolean isInTombstoneStream(EventLine event) {
+        return Arrays.equals(
+                event.stream().getBytes(StandardCharsets.UTF_8), Erasure.STREAM.utf8());
+    }
+
+    /**
+     * Queues an erasure tombstone.
+     *
+     * @param streams maps the tombstone's partition key to the key in the target store
+     */
+    void add(EventFile.LineLocation location, EventLine event, PartitionKeyMapper streams)
+            throws BadLineException {
+        Erasure erasure = Erasure.parse(0, 0, 0, 0, event.payload());
+        if (erasure == null || erasure.expiry() != null) {
+            throw new BadLineException("the payload does not specify which events to erase");
+        }
+        String stream = erasure.streamId().toString();
+        UUID key = streams.remap(stream, keyIn(event.payload()));
+        VersionMapping.Range versions =
+                new VersionMapping.Range(erasure.firstVersion(), erasure.lastVersion());
+        erasures.add(
+                new PendingErasure(
+                        new ImportBatch.ImportItem(location, event), stream, key, versions));
+    }
+
+    /** Registers a line before it is stored or skipped. */
+    void onRead(EventLine line) {
+        versionMapping.expect(line);
+    }
+
+    /** Records the version that a line's event has in the target store. */
+    void onStored(EventLine line, long version) {
+        versionMapping.record(line, version);
+    }
+
+    private static UUID keyIn(byte[] payload) throws BadLineException {
+        try {
+            PartitionKey key = Erasure.keyIn(payload);
+            return key.toUuid();
+        } catch (IOException | IllegalArgumentException e) {
+            throw new BadLineException("the payload has no partition_key", e);
+        }
+    }
+
+    /**
+     * Erases the events that the queued tombstones name, if they exist in the target store.
+     *
+     * @param onRejected receives each tombstone that the server rejects, with the reason
+     * @return the number of erased events
+     */
+    long applyAll(
+            ReconnectingClient link,
+            RetryBackoff backoff,
+            BiConsumer<ImportBatch.ImportItem, String> onRejected)
+            throws IOException {
+        long events = 0;
+        for (PendingErasure pending : erasures) {
+            for (List<Object> command : commandsOf(pending, link)) {
+                RespValue reply = callWithRetry(command, link, backoff);
+                if (!(reply instanceof RespValue.Failed error)) {
+                    events += reply.asDictionary().number("events");
+                } else if (!error.message()
+                        .contains(PositionStreams.STAYS)) { // old checkpoints are never imported
+                    onRejected.accept(pending.item(), error.message());
+                }
+            }
+        }
+        return events;
+    }
+
+    private List<List<Object>> commandsOf(PendingErasure pending, ReconnectingClient link)
+            throws IOException {
+        List<List<Object>> commands = new ArrayList<>();
+        for (VersionMapping.Range range : rangesOf(pending, link)) {
+            List<Object> command =
+                    new ArrayList<>(
+                            List.of("EERASE", pending.stream(), range.first(), range.last()));
+            ImportBatch.addOption(command, "PARTITION_KEY", pending.key());
+            ImportBatch.addOption(
+                    command,
+                    "EVENT_ID",
+                    commands.isEmpty() ? pending.item().event().eventId() : null);
+            commands.add(command);
+        }
+        return commands;
+    }
+
+    private List<VersionMapping.Range> rangesOf(PendingErasure pending, ReconnectingClient link)
+            throws IOException {
+        StreamRef stream = new StreamRef(pending.stream(), pending.key());
+        VersionMapping.Range old = pending.versions();
+        Long millis = pending.item().event().timestampMillis();
+        if (versionMapping.hasLinesOf(stream)
+                || millis == null
+                || old.first() > tombstones.lastTrimmedVersion(stream)) {
+            return versionMapping.of(stream, old);
+        }
+        // The erased events were trimmed before the export. If the stream restarted at version 0 in
+        // the target store, newer events now have those versions.
+        long last = lastVersionUntil(millis, stream, old, link);
+        return last < old.first()
+                ? List.of()
+                : List.of(new VersionMapping.Range(old.first(), last));
+    }
+
+    /**
+     * Returns the version before the first event in the range that is newer than {@code millis}.
+     */
+    private static long lastVersionUntil(
+            long millis, StreamRef stream, VersionMapping.Range range, ReconnectingClient link)
+            throws IOException {
+        long last = range.first() - 1;
+        while (last < range.last()) {
+            List<RespValue.Dictionary> events = stream.firstPage(last + 1, range.last(), link);
+            if (events.isEmpty()) {
+                break;
+            }
+            for (RespValue.Dictionary event : events) {
+                if (event.number("timestamp") > millis) {
+                    return last;
+                }
+                last = event.number("stream_version");
+            }
+        }
+        return last;
+    }
+
+    private static RespValue callWithRetry(
+            List<Object> command, ReconnectingClient link, RetryBackoff backoff)
+            throws IOException {
+        while (true) {
+            RespValue reply = link.ask(client -> client.call(command.toArray()));
+            if (!(reply instanceof RespValue.Failed error) || !ImportBatch.isTemporary(error)) {
+                backoff.onProgress();
+                return reply;
+            }
+            backoff.pause(error.message());
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.client.resp.RespValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes the export of one stream or partition from its beginning.
+ *
+ * @param command the scan command and its arguments before the range
+ * @param options the arguments after the range
+ * @param position the event field that the range refers to
+ * @param events the number of events when the export started
+ * @param isBounded true to exclude events that are appended during the export
+ */
+record ExportScan(
+        List<Object> command,
+        List<Object> options,
+        String position,
+        long events,
+        boolean isBounded) {
+
+    static List<ExportScan> ofStore(ReconnectingClient link) throws IOException {
+        int partitions = link.ask(RespClient::partitionCount);
+        List<ExportScan> scans = new ArrayList<>();
+        for (String id : IntStream.range(0, partitions).mapToObj(Integer::toString).toList()) {
+            scans.add(ofPartition(link, id));
+        }
+        return scans;
+    }
+
+    /** Creates the scan of a partition, given its id or one of its partition keys. */
+    static ExportScan ofPartition(ReconnectingClient link, String selector) throws IOException {
+        RespValue last = link.ask(client -> client.call("EPSEQ", selector));
+        return new ExportScan(
+                List.of("EPSCAN", selector),
+                List.of(),
+                "partition_sequence",
+                countUpTo(last),
+                /* isBounded= */ false);
+    }
+
+    /** Creates the scan of a stream, which may be empty. A null key means the default key. */
+    static ExportScan ofStream(
+            ReconnectingClient link, String stream, @Nullable String partitionKey)
+            throws IOException {
+        List<Object> options =
+                partitionKey == null ? List.of() : List.of("PARTITION_KEY", partitionKey);
+        List<Object> version = new ArrayList<>(List.of("ESVER", stream));
+        version.addAll(options);
+        long events = countUpTo(link.ask(client -> client.call(version.toArray())));
+        return new ExportScan(
+                List.of("ESCAN", stream),
+                options,
+                "stream_version",
+                events,
+                /* isBounded= */ false);
+    }
+
+    /** Returns this scan, limited to the events that existed when it was created. */
+    ExportScan bounded() {
+        return new ExportScan(command, options, position, events, /* isBounded= */ true);
+    }
+
+    /** Returns the inclusive end of the range, as a command argument. */
+    String end() {
+        return isBounded ? Long.toString(events - 1) : "+";
+    }
+
+    private static long countUpTo(RespValue last) throws IOException {
+        return last instanceof RespValue.Null ? 0 : last.asNumber() + 1;
+    }
+}

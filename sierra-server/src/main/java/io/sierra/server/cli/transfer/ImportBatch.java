@@ -1,0 +1,301 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.reply.ErrorCode;
+import io.sierra.server.cli.tool.CommandFailedException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A batch of import lines, appended in a pipeline and retried until all are settled.
+ *
+ * <p>Each append carries the stream's expected version. If one append is rejected, because a queue
+ * is full or another client wrote to the stream, the stream's later appends fail too instead of
+ * overtaking it, and all are retried in order. The server acknowledges an event that is already
+ * stored regardless of its expected version.
+ *
+ * <p>A line that an earlier import got past is only probed, not appended, if its stream has lost
+ * events or holds snapshots.
+ */
+final class ImportBatch {
+    /** Message fragments that identify retryable errors without an error code of their own. */
+    private static final List<String> RETRYABLE_MESSAGES =
+            List.of("database operation failed: disk full", "gets no room on the disk");
+
+    /** Error code if the stream's version has changed; the next attempt fetches the new version. */
+    private static final String VERSION_CONFLICT = "WRONGVER";
+
+    /** Error code if the event id is already stored with different contents. */
+    static final String ID_CONFLICT = "IDCONFLICT";
+
+    /** Error codes that affect only one event; any other error would fail all events. */
+    private static final Set<String> PER_EVENT_ERRORS =
+            Set.of("INVALIDARG", ID_CONFLICT, "DBOPFAILED");
+
+    /** Message fragment for exceeding limits.max_bulk_bytes or similar, which has no error code. */
+    private static final String TOO_LARGE = " larger than the limit of ";
+
+    private static final long EMPTY = -1;
+
+    /**
+     * An event to import, with the location of its line.
+     *
+     * @param isAdjusted true for a snapshot whose covered version was changed from the file's
+     */
+    record ImportItem(EventFile.LineLocation location, EventLine event, boolean isAdjusted) {
+        ImportItem(EventFile.LineLocation location, EventLine event) {
+            this(location, event, /* isAdjusted= */ false);
+        }
+    }
+
+    private final BiConsumer<ImportItem, String> onRejected;
+    private final ObjLongConsumer<EventLine> onStored;
+    private final Predicate<ImportItem> wasReached;
+    private List<ImportItem> pending;
+
+    /** Indexes in {@link #pending} of the lines that the current attempt only probes. */
+    private final BitSet probed = new BitSet();
+
+    private @Nullable Map<StreamRef, Long> versionsBefore;
+    private long added;
+    private long alreadyStored;
+    private long skipped;
+    private String lastError = "";
+
+    /** By partition, the sequence after the last stored line. */
+    private final Map<Integer, Long> ends = new HashMap<>();
+
+    /**
+     * Creates a batch.
+     *
+     * @param onRejected receives each permanently rejected event, with the reason
+     */
+    ImportBatch(List<ImportItem> items, BiConsumer<ImportItem, String> onRejected) {
+        this(items, onRejected, (_, _) -> {}, _ -> false);
+    }
+
+    /**
+     * Creates a batch that tracks stored events.
+     *
+     * @param onStored receives each event that the server has, with its stream version there
+     * @param wasReached tests whether an earlier import stored a line or a later line of its stream
+     */
+    ImportBatch(
+            List<ImportItem> items,
+            BiConsumer<ImportItem, String> onRejected,
+            ObjLongConsumer<EventLine> onStored,
+            Predicate<ImportItem> wasReached) {
+        this.wasReached = wasReached;
+        this.onStored = onStored;
+        this.pending = items;
+        this.onRejected = onRejected;
+    }
+
+    long added() {
+        return added;
+    }
+
+    long alreadyStored() {
+        return alreadyStored;
+    }
+
+    long skipped() {
+        return skipped;
+    }
+
+    Map<Integer, Long> ends() {
+        return ends;
+    }
+
+    boolean isDone() {
+        return pending.isEmpty();
+    }
+
+    /**
+     * Returns why the server has not accepted the remaining lines; empty before the first attempt.
+     */
+    String lastError() {
+        return lastError;
+    }
+
+    /** Sends all pending lines once; returns true if at least one was settled. */
+    boolean sendOnce(ReconnectingClient link) throws IOException {
+        List<ImportItem> sent = pending;
+        List<RespValue> replies = link.ask(client -> send(client, sent));
+        List<ImportItem> toRetry = new ArrayList<>();
+        lastError = "";
+        for (int i = 0; i < sent.size(); i++) {
+            if (probed.get(i) && isVersionConflict(replies.get(i))) {
+                skipped++;
+            } else if (!settle(sent.get(i), replies.get(i), link)) {
+                toRetry.add(sent.get(i));
+            }
+        }
+        pending = toRetry;
+        return toRetry.size() < sent.size();
+    }
+
+    private List<RespValue> send(RespClient client, List<ImportItem> items) throws IOException {
+        Map<StreamRef, Long> versions = currentVersions(client, items);
+        if (versionsBefore == null) {
+            versionsBefore = Map.copyOf(versions);
+        }
+        selectProbes(client, items);
+        List<List<Object>> commands = new ArrayList<>();
+        for (ImportItem item : items) {
+            if (probed.get(commands.size())) {
+                commands.add(append(item.event(), IdProbe.IMPOSSIBLE_VERSION));
+                continue;
+            }
+            long version = Objects.requireNonNull(versions.get(StreamRef.of(item.event())));
+            commands.add(append(item.event(), version));
+            versions.put(StreamRef.of(item.event()), version + 1);
+        }
+        return client.callAll(commands);
+    }
+
+    /** Selects the lines to probe. Runs on every attempt, because retention may trim meanwhile. */
+    private void selectProbes(RespClient client, List<ImportItem> items) throws IOException {
+        probed.clear();
+        List<StreamRef> streams = new ArrayList<>();
+        for (int i = 0; i < items.size(); i++) {
+            if (wasReached.test(items.get(i))) {
+                probed.set(i);
+                streams.add(StreamRef.of(items.get(i).event()));
+            }
+        }
+        if (streams.isEmpty()) {
+            return;
+        }
+        Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, client);
+        for (int i = probed.nextSetBit(0); i >= 0; i = probed.nextSetBit(i + 1)) {
+            EventLine line = items.get(i).event();
+            // Clients load the last snapshot, so never append an older one, even if erased.
+            probed.set(
+                    i,
+                    Objects.requireNonNull(bounds.get(StreamRef.of(line))).hasLostEvents()
+                            || SnapshotLine.of(line) != null);
+        }
+    }
+
+    private static boolean isVersionConflict(RespValue reply) {
+        return reply instanceof RespValue.Failed error && error.code().equals(VERSION_CONFLICT);
+    }
+
+    private static Map<StreamRef, Long> currentVersions(RespClient client, List<ImportItem> items)
+            throws IOException {
+        Set<StreamRef> streams = new LinkedHashSet<>();
+        items.forEach(item -> streams.add(StreamRef.of(item.event())));
+        List<List<Object>> commands =
+                streams.stream().map(stream -> stream.command("ESVER")).toList();
+        Map<StreamRef, Long> versions = new HashMap<>();
+        var replies = client.callAll(commands).iterator();
+        for (StreamRef stream : streams) {
+            RespValue reply = replies.next();
+            versions.put(stream, reply instanceof RespValue.Null ? EMPTY : reply.asNumber());
+        }
+        return versions;
+    }
+
+    static List<Object> append(EventLine event, long version) {
+        List<Object> command = new ArrayList<>(List.of("EAPPEND", event.stream(), event.name()));
+        addOption(command, "EVENT_ID", event.eventId());
+        addOption(command, "PARTITION_KEY", event.partitionKey());
+        addOption(command, "EXPECTED_VERSION", version == EMPTY ? "empty" : version);
+        addOption(command, "TIMESTAMP", event.timestampMillis());
+        addOption(command, "PAYLOAD", event.payload().length == 0 ? null : event.payload());
+        addOption(command, "METADATA", event.metadata().length == 0 ? null : event.metadata());
+        return command;
+    }
+
+    static void addOption(List<Object> command, String option, @Nullable Object value) {
+        if (value != null) {
+            command.add(option);
+            command.add(value);
+        }
+    }
+
+    private boolean settle(ImportItem item, RespValue reply, ReconnectingClient link)
+            throws IOException {
+        if (reply instanceof RespValue.Failed failed) {
+            return settleRejection(item, failed, link);
+        }
+        RespValue.Dictionary event = reply.asDictionary();
+        ends.merge(
+                (int) event.number("partition_id"),
+                event.number("partition_sequence") + 1,
+                Math::max);
+        long version = event.number("stream_version");
+        onStored.accept(item.event(), version);
+        long before =
+                Objects.requireNonNull(
+                        Objects.requireNonNull(versionsBefore).get(StreamRef.of(item.event())));
+        if (version > before) {
+            added++;
+        } else {
+            alreadyStored++;
+        }
+        return true;
+    }
+
+    private boolean settleRejection(
+            ImportItem item, RespValue.Failed error, ReconnectingClient link) throws IOException {
+        boolean isVersionConflict = isVersionConflict(error);
+        if (!isVersionConflict
+                || lastError.isEmpty()) { // version conflicts just follow the real error
+            lastError = error.message();
+        }
+        if (isVersionConflict || isTemporary(error)) {
+            return false;
+        }
+        if (error.code().equals(ID_CONFLICT) && mayDiffer(item)) {
+            long version = IdProbe.versionOfId(item.event(), link);
+            if (version >= 0) {
+                onStored.accept(item.event(), version);
+            }
+            alreadyStored++;
+            return true;
+        }
+        if (!affectsOnlyThisEvent(error)) {
+            throw new CommandFailedException(
+                    item.location() + ": the server cannot continue the import: " + lastError);
+        }
+        onRejected.accept(item, lastError);
+        return true;
+    }
+
+    /**
+     * Returns true if the stored event may legitimately differ from the line: an erased event may
+     * be stored with its contents or former name, and an earlier import may have adjusted a
+     * snapshot.
+     */
+    private static boolean mayDiffer(ImportItem item) {
+        return item.event().isErased() || (isSnapshot(item.event()) && !item.isAdjusted());
+    }
+
+    private static boolean isSnapshot(EventLine line) {
+        SnapshotLine snapshot = SnapshotLine.of(line);
+        return snapshot != null && snapshot.hasVersion();
+    }
+
+    private static boolean affectsOnlyThisEvent(RespValue.Failed error) {
+        return PER_EVENT_ERRORS.contains(error.code()) || error.message().contains(TOO_LARGE);
+    }
+
+    static boolean isTemporary(RespValue.Failed error) {
+        return ErrorCode.isTemporary(error.code())
+                || ErrorCode.isOutcomeUnknown(error.code())
+                || RETRYABLE_MESSAGES.stream().anyMatch(error.message()::contains);
+    }
+}

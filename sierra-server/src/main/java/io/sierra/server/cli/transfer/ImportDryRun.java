@@ -1,0 +1,96 @@
+package io.sierra.server.cli.transfer;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** A dry run of an import: compares the file's lines with the server before anything is stored. */
+final class ImportDryRun {
+    private final ReconnectingClient link;
+    private final Duration timeout;
+    private final ImportPrescan prescan;
+    private final ReimportDetector reimports;
+    private final boolean canExpire;
+    private final SnapshotMismatchPredictor predictor = new SnapshotMismatchPredictor();
+
+    /**
+     * Creates a dry run.
+     *
+     * @param reimports is told for each line whether the server already has it
+     * @param canExpire false to compare only the streams that have snapshots
+     */
+    ImportDryRun(
+            ReconnectingClient link,
+            Duration timeout,
+            ImportPrescan prescan,
+            ReimportDetector reimports,
+            boolean canExpire) {
+        this.link = link;
+        this.timeout = timeout;
+        this.prescan = prescan;
+        this.reimports = reimports;
+        this.canExpire = canExpire;
+    }
+
+    /** Compares the next batch of lines with the server. */
+    void compare(List<ImportBatch.ImportItem> batch) throws IOException {
+        List<ImportBatch.ImportItem> items =
+                batch.stream().filter(item -> needsComparison(item.event())).toList();
+        List<StreamRef> streams = items.stream().map(item -> StreamRef.of(item.event())).toList();
+        Map<StreamRef, StreamBounds> bounds = link.ask(client -> StreamBounds.of(streams, client));
+        List<EventLine> probed = new ArrayList<>();
+        for (ImportBatch.ImportItem item : items) {
+            if (boundsOf(item, bounds).exists()) {
+                probed.add(item.event());
+            }
+        }
+        var versions = IdProbe.versionsOf(probed, link, new RetryBackoff(timeout)).iterator();
+        for (ImportBatch.ImportItem item : items) {
+            StreamBounds streamBounds = boundsOf(item, bounds);
+            record(item, streamBounds.exists() ? versions.next() : IdProbe.MISSING, streamBounds);
+        }
+        reimports.checkAges(link);
+    }
+
+    private boolean needsComparison(EventLine line) {
+        return canExpire
+                || prescan.hasSnapshotsOf(StreamRef.of(line))
+                || SnapshotLine.of(line) != null;
+    }
+
+    private static StreamBounds boundsOf(
+            ImportBatch.ImportItem item, Map<StreamRef, StreamBounds> bounds) {
+        return Objects.requireNonNull(bounds.get(StreamRef.of(item.event())));
+    }
+
+    private void record(ImportBatch.ImportItem item, long version, StreamBounds bounds) {
+        EventLine line = item.event();
+        boolean hasSnapshots = prescan.hasSnapshotsOf(StreamRef.of(line));
+        if (version == IdProbe.MISSING) {
+            reimports.onMissing(item, bounds);
+            if (hasSnapshots) {
+                predictor.onMissing(line, bounds);
+            }
+        } else {
+            reimports.onStored(item, version, bounds);
+            if (hasSnapshots) {
+                predictor.onStored(line, version, bounds);
+            }
+        }
+        SnapshotLine snapshot = SnapshotLine.of(line);
+        if (snapshot != null) {
+            predictor.onSnapshot(snapshot, /* isStored= */ version != IdProbe.MISSING);
+        }
+    }
+
+    /**
+     * Returns the streams whose snapshots will not match their versions; call after the last line.
+     */
+    Set<StreamRef> mismatchedSnapshots() throws IOException {
+        return predictor.mismatched(link);
+    }
+}

@@ -1,0 +1,102 @@
+package io.sierra.server.cli.transfer;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Splits UTF-8 input into lines ending in LF or CRLF; the last line may be unterminated. A
+ * byte-order mark is skipped at the start of any line, since files may have been concatenated.
+ */
+final class LineReader {
+    private static final int BUFFER_BYTES = 1 << 16;
+    private static final byte[] BYTE_ORDER_MARK = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
+
+    private final InputStream in;
+    private final int maxLineBytes;
+    private final byte[] buffer = new byte[BUFFER_BYTES];
+    private int next;
+    private int end;
+    private long lineNumber;
+    private boolean isInLine;
+
+    /** Creates a reader that rejects lines longer than {@code maxLineBytes}. */
+    LineReader(InputStream in, int maxLineBytes) {
+        this.in = in;
+        this.maxLineBytes = maxLineBytes;
+    }
+
+    /** Returns the 1-based number of the last line that was read. */
+    long lineNumber() {
+        return lineNumber;
+    }
+
+    /** Returns the number of lines that were read completely. */
+    long completeLines() {
+        return isInLine ? lineNumber - 1 : lineNumber;
+    }
+
+    /** Returns up to {@code lengthBytes} upcoming bytes without consuming them. */
+    byte[] peek(int lengthBytes) throws IOException {
+        while (end - next < lengthBytes && readMore()) {
+            // Keep filling the buffer.
+        }
+        return Arrays.copyOfRange(buffer, next, Math.min(end, next + lengthBytes));
+    }
+
+    /**
+     * Returns the next line without its terminator, or null at the end of the input.
+     *
+     * @throws BadLineException if the line is too long; the next call skips to the following line
+     */
+    @Nullable ChunkedBuffer next() throws IOException, BadLineException {
+        while (isInLine) {
+            drainInto(new ChunkedBuffer());
+        }
+        byte[] head = peek(BYTE_ORDER_MARK.length);
+        if (head.length == 0) {
+            return null;
+        }
+        next += Arrays.equals(head, BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length : 0;
+        lineNumber++;
+        isInLine = true;
+        ChunkedBuffer line = new ChunkedBuffer();
+        while (isInLine) {
+            drainInto(line);
+            if (line.lengthBytes() > maxLineBytes) {
+                throw new BadLineException(
+                        "the line exceeds the memory limit of %,d bytes;".formatted(maxLineBytes)
+                                + " increase the heap, for example with SIERRA_HEAP=2g");
+            }
+        }
+        line.removeLast('\r');
+        return line;
+    }
+
+    /** Moves buffered bytes into {@code line}, up to the end of the line. */
+    private void drainInto(ChunkedBuffer line) throws IOException {
+        int lineEnd = next;
+        while (lineEnd < end && buffer[lineEnd] != '\n') {
+            lineEnd++;
+        }
+        line.write(buffer, next, lineEnd - next);
+        if (lineEnd < end) {
+            next = lineEnd + 1;
+            isInLine = false;
+        } else {
+            next = end;
+            isInLine = readMore();
+        }
+    }
+
+    /** Compacts and refills the buffer, which must not be full; returns false at end of input. */
+    private boolean readMore() throws IOException {
+        System.arraycopy(buffer, next, buffer, 0, end - next);
+        end -= next;
+        next = 0;
+        int count = in.read(buffer, end, buffer.length - end);
+        end += Math.max(0, count);
+        return count >= 0;
+    }
+}

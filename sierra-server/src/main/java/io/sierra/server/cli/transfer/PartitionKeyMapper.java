@@ -1,0 +1,65 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import java.io.IOException;
+import java.util.UUID;
+import org.agrona.collections.Long2LongHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps the partition keys of tagged streams in exports of older stores to the keys that a new store
+ * derives from the tag.
+ *
+ * <p>An older store can have several streams with the same id but different keys. They would be
+ * merged, so only the events of the first key are imported. This check takes 16 bytes per tagged
+ * stream.
+ */
+final class PartitionKeyMapper {
+    private static final long NONE = 0;
+
+    private final KeyRule keyRule;
+
+    /** The low 64 bits of each stream's old key, by a 64-bit hash of the stream id. */
+    private final Long2LongHashMap oldKeys = new Long2LongHashMap(NONE);
+
+    /**
+     * Detects the server's key rule by testing whether a tagged stream may have an arbitrary key.
+     */
+    static KeyRule detectKeyRule(RespClient client) throws IOException {
+        RespValue reply = client.call("ESVER", "{tag}", "PARTITION_KEY", new UUID(0, 0));
+        return reply instanceof RespValue.Failed error && error.code().equals("INVALIDARG")
+                ? KeyRule.TAG
+                : KeyRule.NAME;
+    }
+
+    PartitionKeyMapper(KeyRule keyRule) {
+        this.keyRule = keyRule;
+    }
+
+    /** Returns the event with the partition key that its stream has in the target store. */
+    EventLine remap(EventLine event) throws BadLineException {
+        return event.with(event.eventId(), remap(event.stream(), event.partitionKey()));
+    }
+
+    /** Returns a stream's partition key in the target store, or null for its default key. */
+    @Nullable UUID remap(String streamName, @Nullable UUID keyInFile) throws BadLineException {
+        StreamId stream = StreamId.of(streamName);
+        if (keyInFile == null || keyRule.problemWith(stream, PartitionKey.of(keyInFile)) == null) {
+            return keyInFile;
+        }
+        long name = stream.defaultPartitionKey().leastSignificantBits();
+        long key = keyInFile.getLeastSignificantBits() | 1; // never NONE
+        long before = oldKeys.put(name, key);
+        if (before != NONE && before != key) {
+            oldKeys.put(name, before);
+            throw new BadLineException(
+                    "partition_key differs from earlier lines, but a stream with a tag can have"
+                            + " only one partition key: rename one of the two streams called "
+                            + stream);
+        }
+        return null;
+    }
+}

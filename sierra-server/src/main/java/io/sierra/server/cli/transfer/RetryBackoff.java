@@ -1,0 +1,40 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.server.cli.tool.CommandFailedException;
+import java.io.IOException;
+import java.time.Duration;
+
+/** Exponential backoff with a timeout, for requests that the server rejects temporarily. */
+final class RetryBackoff {
+    private static final long FIRST_PAUSE_MILLIS = 5;
+
+    private final Duration timeout;
+    private long lastProgressNanos;
+    private long pauseMillis;
+
+    /** Creates a backoff that gives up after {@code timeout} without progress. */
+    RetryBackoff(Duration timeout) {
+        this.timeout = timeout;
+        onProgress();
+    }
+
+    void onProgress() {
+        lastProgressNanos = System.nanoTime();
+        pauseMillis = FIRST_PAUSE_MILLIS;
+    }
+
+    /**
+     * Sleeps before the next attempt.
+     *
+     * @param error the server's last error, for the timeout message
+     * @throws CommandFailedException if the timeout has expired
+     */
+    void pause(String error) throws IOException {
+        if (System.nanoTime() - lastProgressNanos > timeout.toNanos()) {
+            throw new CommandFailedException(
+                    "timed out while the server was rejecting appends: " + error);
+        }
+        ReconnectingClient.pause(pauseMillis);
+        pauseMillis = ReconnectingClient.nextPause(pauseMillis);
+    }
+}

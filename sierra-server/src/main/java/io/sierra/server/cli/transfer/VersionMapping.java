@@ -1,0 +1,89 @@
+package io.sierra.server.cli.transfer;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps the stream versions in an import file to the versions in the target store. They differ if
+ * events expired before the export, because the imported stream has no gaps.
+ */
+final class VersionMapping {
+    /** An inclusive range of stream versions. */
+    record Range(long first, long last) {}
+
+    /** A run of consecutive versions up to {@code last} (inclusive), all shifted equally. */
+    private record ShiftedRun(long last, long shift) {}
+
+    /** The runs of each stream, keyed by their first version in the file. */
+    private final Map<StreamRef, NavigableMap<Long, ShiftedRun>> streams = new HashMap<>();
+
+    /** Records that the file has this line, even if it will not be stored. */
+    void expect(EventLine line) {
+        if (line.streamVersion() >= 0) {
+            streams.computeIfAbsent(StreamRef.of(line), _ -> new TreeMap<>());
+        }
+    }
+
+    /** Returns true if the file has lines of the stream that carry a version. */
+    boolean hasLinesOf(StreamRef stream) {
+        return streams.containsKey(stream);
+    }
+
+    /** Records the version in the target store of a line passed to {@link #expect}. */
+    void record(EventLine line, long version) {
+        long old = line.streamVersion();
+        NavigableMap<Long, ShiftedRun> runs = streams.get(StreamRef.of(line));
+        if (old < 0 || runs == null) {
+            return;
+        }
+        Map.Entry<Long, ShiftedRun> before = runs.floorEntry(old);
+        long shift = version - old;
+        if (before == null || before.getValue().last() < old) {
+            boolean extendsRun =
+                    before != null && before.getValue().equals(new ShiftedRun(old - 1, shift));
+            runs.put(
+                    before != null && extendsRun ? before.getKey() : old,
+                    new ShiftedRun(old, shift));
+        }
+    }
+
+    /**
+     * Translates the version that a snapshot covers. Returns null unless the stored lines continue
+     * from that version or end with it.
+     */
+    @Nullable Long upTo(StreamRef stream, long old) {
+        NavigableMap<Long, ShiftedRun> runs = streams.get(stream);
+        if (runs == null || runs.isEmpty() || old > runs.lastEntry().getValue().last()) {
+            return null;
+        }
+        Map.Entry<Long, ShiftedRun> run = runs.floorEntry(old);
+        if (run != null) {
+            return Math.min(old, run.getValue().last()) + run.getValue().shift();
+        }
+        ShiftedRun next = runs.get(old + 1);
+        return next == null ? null : old + next.shift();
+    }
+
+    /** Translates a range of versions in the file into ranges in the target store. */
+    List<Range> of(StreamRef stream, Range old) {
+        NavigableMap<Long, ShiftedRun> runs = streams.get(stream);
+        if (runs == null
+                || (!runs.isEmpty() && runs.values().stream().allMatch(run -> run.shift() == 0))) {
+            return List.of(old);
+        }
+        List<Range> ranges = new ArrayList<>();
+        runs.forEach((start, run) -> {
+            long first = Math.max(start, old.first());
+            long last = Math.min(run.last(), old.last());
+            if (first <= last) {
+                ranges.add(new Range(first + run.shift(), last + run.shift()));
+            }
+        });
+        return ranges;
+    }
+}

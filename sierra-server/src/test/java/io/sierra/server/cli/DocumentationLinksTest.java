@@ -1,0 +1,181 @@
+package io.sierra.server.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.sierra.server.config.Host;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks the links and commands in the documentation, and references to it from the code. */
+@IntegrationTest
+class DocumentationLinksTest {
+    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+
+    /** Excluded because running the examples downloads libraries with their own Markdown files. */
+    private static final Path EXAMPLES = ROOT.resolve("docs/examples");
+
+    private static final List<String> SOURCES =
+            List.of(
+                    "bench",
+                    "bin",
+                    "config",
+                    "deploy",
+                    "docker",
+                    "sierra-bench/src",
+                    "sierra-cluster/src",
+                    "sierra-dist/src",
+                    "sierra-protocol/src",
+                    "sierra-server/src",
+                    "sierra-spring-boot-starter/src",
+                    "sierra-storage/src",
+                    "sierra-system-tests/src",
+                    "sierra-testcontainers/src");
+    private static final Pattern LINK = Pattern.compile("\\[([^\\]]*)]\\(([^)#]*)#?([^)]*)\\)");
+    private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
+    private static final Pattern CLASS_NAME = Pattern.compile("`(\\w+)`");
+    private static final Pattern COMMAND =
+            Pattern.compile("(?m)^(?: {4}.* |\\$ (?:\\w+=\\S+ )?)?(?:\\S*/)?sierradb (.*)$");
+    private static final Pattern WORD = Pattern.compile("(?:\"[^\"]*\"|'[^']*'|\\S)+");
+    private static final Pattern REDIRECTION = Pattern.compile(" *[<>|&].*");
+
+    /** References such as docs/internals/testing.md#tiers. */
+    private static final Pattern REFERENCE =
+            Pattern.compile("\\b(?<!src/)(docs/[\\w./-]*\\w)(?:#([\\w-]+))?");
+
+    @Test
+    void linksInDocsResolve() throws IOException {
+        List<String> broken = new ArrayList<>();
+        for (Path page : pages()) {
+            for (MatchResult link : matches(LINK, prose(page))) {
+                if (!link.group(2).contains(":") && !resolves(page, link)) {
+                    broken.add(ROOT.relativize(page) + ": " + link.group());
+                }
+            }
+        }
+        assertThat(broken).isEmpty();
+    }
+
+    private static boolean resolves(Path page, MatchResult link) throws IOException {
+        Path target = link.group(2).isEmpty() ? page : page.resolveSibling(link.group(2));
+        if (!Files.exists(target)) {
+            return false;
+        }
+        boolean isNamedRight =
+                !target.toString().endsWith(".java")
+                        || matches(CLASS_NAME, link.group(1)).stream()
+                                .allMatch(name -> target.endsWith(name.group(1) + ".java"));
+        return isNamedRight && (link.group(3).isEmpty() || hasAnchor(target, link.group(3)));
+    }
+
+    private static boolean hasAnchor(Path page, String anchor) throws IOException {
+        return matches(HEADING, prose(page)).stream()
+                .anyMatch(heading -> anchor(heading).equals(anchor));
+    }
+
+    /** Returns a page without its code blocks, whose contents may look like links or headings. */
+    private static String prose(Path page) throws IOException {
+        return CODE_BLOCK.matcher(Files.readString(page)).replaceAll("");
+    }
+
+    /** Returns the anchor that common Markdown renderers generate for a heading. */
+    private static String anchor(MatchResult heading) {
+        return heading.group(1)
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^\\p{L}\\p{N} _-]", "")
+                .replace(' ', '-');
+    }
+
+    @Test
+    void docReferencesInCodeResolve() throws IOException {
+        List<String> broken = new ArrayList<>();
+        int count = 0;
+        for (Path source : sources()) {
+            String text = Files.readString(source).replaceAll("\\s+(\\*|//|#) ", " ");
+            for (MatchResult reference : matches(REFERENCE, text)) {
+                count++;
+                if (!targetExists(reference)) {
+                    broken.add(ROOT.relativize(source) + ": " + reference.group());
+                }
+            }
+        }
+        assertThat(count).isGreaterThan(5);
+        assertThat(broken).isEmpty();
+    }
+
+    private static boolean targetExists(MatchResult reference) throws IOException {
+        Path file = ROOT.resolve(reference.group(1));
+        String anchor = reference.group(2);
+        return Files.exists(file) && (anchor == null || hasAnchor(file, anchor));
+    }
+
+    @Test
+    void documentedCommandLinesParse() throws IOException {
+        Host host = new Host(Map.of(), ROOT, ROOT, "Linux", 2);
+        ServerLauncher none =
+                settings -> {
+                    throw new IllegalStateException("nothing is started here");
+                };
+        int count = 0;
+        List<Path> pages = new ArrayList<>(pages());
+        pages.add(ROOT.resolve("deploy/systemd/sierradb.service"));
+        for (Path page : pages) {
+            for (MatchResult command : matches(COMMAND, Files.readString(page))) {
+                count++;
+                String arguments = REDIRECTION.matcher(command.group(1)).replaceAll("");
+                String[] words =
+                        WORD.matcher(arguments)
+                                .results()
+                                .map(MatchResult::group)
+                                .toArray(String[]::new);
+                ServerCommand server = new ServerCommand(host, none, new StopSignal());
+                assertThatCode(() -> CommandLineFactory.create(host, server).parseArgs(words))
+                        .as("%s: %s", ROOT.relativize(page), command.group())
+                        .doesNotThrowAnyException();
+            }
+        }
+        assertThat(count).isGreaterThan(10);
+    }
+
+    private static List<Path> pages() throws IOException {
+        try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
+            return Stream.concat(
+                            Stream.of(
+                                            "README.md",
+                                            "CHANGELOG.md",
+                                            "CONTRIBUTING.md",
+                                            "docker/README.md",
+                                            "deploy/kubernetes/README.md")
+                                    .map(ROOT::resolve),
+                            docs.filter(file -> file.toString().endsWith(".md"))
+                                    .filter(file -> !file.startsWith(EXAMPLES)))
+                    .toList();
+        }
+    }
+
+    private static List<Path> sources() throws IOException {
+        List<Path> sources = new ArrayList<>();
+        for (String directory : SOURCES) {
+            try (Stream<Path> files = Files.walk(ROOT.resolve(directory))) {
+                files.filter(file -> file.toString().matches(".*\\.(java|sh|toml|yml|yaml)"))
+                        .forEach(sources::add);
+            }
+        }
+        return sources;
+    }
+
+    private static List<MatchResult> matches(Pattern pattern, String text) {
+        return pattern.matcher(text).results().toList();
+    }
+}

@@ -1,0 +1,43 @@
+package io.sierra.server.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class HeapBudgetTest {
+    private static final long MIB = 1 << 20;
+
+    @Test
+    void defaultHeap_keepsDefaultLimits() {
+        HeapBudget heap = new HeapBudget(512 * MIB);
+
+        assertThat(heap.clientBytes(256 * MIB)).isEqualTo(256 * MIB);
+        assertThat(heap.cacheBytes(32 * MIB)).isEqualTo(32 * MIB);
+        assertThat(heap.connections(10_000)).isEqualTo(10_000);
+    }
+
+    @Test
+    void smallHeap_reducesLimitsToFit() {
+        HeapBudget heap = new HeapBudget(128 * MIB);
+
+        assertThat(heap.clientBytes(256 * MIB)).isEqualTo(48 * MIB);
+        assertThat(heap.clientBytes(MIB)).isEqualTo(MIB);
+        assertThat(heap.cacheBytes(32 * MIB)).isEqualTo(8 * MIB);
+        assertThat(heap.connections(10_000)).isEqualTo(3072);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {64, 128, 256, 512, 4096})
+    void budgets_addUpToLessThanTheHeap(long mebibytes) {
+        HeapBudget heap = new HeapBudget(mebibytes * MIB);
+        long shares =
+                heap.clientBytes(Long.MAX_VALUE)
+                        + heap.cacheBytes(Long.MAX_VALUE)
+                        + heap.indexBytes();
+
+        assertThat(shares).isLessThanOrEqualTo(heap.bytes() * 13 / 16);
+        assertThat(heap.clientBytes(Long.MAX_VALUE)).isGreaterThanOrEqualTo(8 * MIB);
+    }
+}

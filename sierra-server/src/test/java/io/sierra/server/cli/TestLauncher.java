@@ -1,0 +1,22 @@
+package io.sierra.server.cli;
+
+import io.sierra.server.config.Settings;
+import io.sierra.server.config.internal.ServerConfig;
+import io.sierra.server.config.internal.SettingValues;
+import java.time.Duration;
+import java.util.List;
+
+/** Launches a real server from {@link Settings} alone. */
+final class TestLauncher {
+    private TestLauncher() {}
+
+    static ServerLauncher.RunningServer launch(Settings settings) {
+        return new NodeLauncher()
+                .launch(
+                        new ServerConfig(
+                                settings,
+                                List.of(),
+                                /* archiveGrace= */ Duration.ZERO,
+                                SettingValues.NONE));
+    }
+}

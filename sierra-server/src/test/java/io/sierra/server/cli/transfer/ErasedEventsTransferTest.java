@@ -1,0 +1,214 @@
+package io.sierra.server.cli.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.cli.CommandRun;
+import io.sierra.server.config.HostAndPort;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.backup.EventBackup;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests export, import and network backup of erased events and their tombstones. */
+@IntegrationTest
+final class ErasedEventsTransferTest {
+    private static final String STREAM = "größe-\"1";
+
+    @TempDir private Path directory;
+    private RealServer server = new RealServer();
+
+    ErasedEventsTransferTest() throws IOException {}
+
+    @AfterEach
+    void stop() throws IOException {
+        server.close();
+    }
+
+    /** Replaces the server with an empty one. */
+    private void resetServer() throws IOException {
+        server.close();
+        server = new RealServer();
+    }
+
+    private CommandRun run(String command, Path file, String... options) {
+        List<String> arguments = new ArrayList<>(List.of(command));
+        arguments.add("--address=127.0.0.1:" + server.address().getPort());
+        arguments.addAll(List.of(options));
+        arguments.add(command.equals("export") ? "--output=" + file : file.toString());
+        CommandRun run = CommandRun.of(directory, arguments.toArray(new String[0]));
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run;
+    }
+
+    private String ask(String... command) throws IOException {
+        try (RespClient client = new RespClient(server.address())) {
+            client.call("HELLO", "3");
+            return client.callWithText(command);
+        }
+    }
+
+    /** Stores five events. */
+    private Path store() throws IOException {
+        Path file = directory.resolve("events.jsonl");
+        Files.write(
+                file,
+                IntStream.range(0, 5)
+                        .mapToObj(i ->
+                                "{\"stream\":\"größe-\\\"1\",\"name\":\"Named\",\"payload\":\"Ann%d\"}"
+                                        .formatted(i))
+                        .toList());
+        run("import", file);
+        return file;
+    }
+
+    @Test
+    void erasedEvent_isExportedWithOriginalName_andKeepsItsVersion() throws IOException {
+        store();
+        Path before = directory.resolve("before.jsonl");
+        run("export", before);
+        ask("EERASE", STREAM, "1", "2");
+        Path after = directory.resolve("after.jsonl");
+        run("export", after, "--stream", STREAM);
+        assertThat(Files.readAllLines(after).get(1))
+                .contains("\"name\":\"$erased\",\"erased\":\"Named\",\"timestamp\"")
+                .doesNotContain("payload");
+        assertThat(run("import", after).out()).contains("0 new, 5 already there, 0 failed");
+        assertThat(run("import", before).out()).contains("0 new, 5 already there, 0 failed");
+
+        resetServer();
+        assertThat(run("import", after).out()).contains("5 new, 0 already there, 0 failed");
+        assertThat(run("import", after).out()).contains("0 new, 5 already there, 0 failed");
+        assertThat(ask("ESCAN", STREAM, "1", "2"))
+                .contains("$erased")
+                .doesNotContain("Ann1", "Ann2");
+        assertThat(ask("ESCAN", STREAM, "3", "3")).contains("Ann3");
+    }
+
+    @Test
+    void importedTombstones_applyOnlyWithEraseOption() throws IOException {
+        store();
+        Path old = directory.resolve("old.jsonl");
+        run("export", old);
+        ask("EERASE", STREAM, "-", "1");
+        ask("EERASE", STREAM, "3", "+");
+        Path tombstones = directory.resolve("erased.jsonl");
+        run("export", tombstones, "--name", "StreamErased");
+        assertThat(Files.readAllLines(tombstones)).hasSize(2);
+
+        resetServer();
+        Files.write(old, Files.readAllLines(old).subList(0, 4));
+        run("import", old);
+        CommandRun leftOut = run("import", tombstones);
+        assertThat(leftOut.out()).startsWith("0 events in ");
+        assertThat(leftOut.err()).contains("skipped 2 StreamErased lines", "--erase");
+        assertThat(ask("ESCAN", STREAM, "-", "+")).contains("Ann0", "Ann1", "Ann2", "Ann3");
+
+        for (int i = 0; i < 2; i++) {
+            assertThat(run("import", tombstones, "--erase").out()).contains("0 failed, 3 erased");
+            assertThat(ask("ESCAN", STREAM, "-", "+"))
+                    .contains("Ann2")
+                    .doesNotContain("Ann0", "Ann1", "Ann3");
+        }
+        Path again = directory.resolve("again.jsonl");
+        run("export", again, "--name", "StreamErased");
+        assertThat(Files.readAllLines(again)).as("once, however often").hasSize(2);
+    }
+
+    /** Versions 0 to 4 had expired before the export; 1, 2, 4 and 5 had been erased. */
+    @Test
+    void tombstonesOfRenumberedStream_eraseOnlyTheOriginalEvents() throws IOException {
+        String key = StreamId.of("größe").defaultPartitionKey().toString();
+        String tombstone =
+                "{'stream':'$erased','name':'%s','payload':{'stream':'größe','partition_key':'%s',"
+                    + "'first_version':%d,'last_version':%d,'first_sequence':0,'last_sequence':9%s}}";
+        List<String> lines = new ArrayList<>();
+        IntStream.range(5, 9)
+                .forEach(version ->
+                        lines.add(
+                                "{'stream':'größe','name':'Named','payload':'Ann%d','partition_key':'%s','stream_version':%1$d}"
+                                        .formatted(version, key)));
+        lines.add(tombstone.formatted("StreamErased", key, 1, 2, ""));
+        lines.add(tombstone.formatted("StreamTrimmed", key, 0, 4, ",'all':false"));
+        lines.add(tombstone.formatted("StreamErased", key, 4, 5, ""));
+        lines.add(
+                "{'stream':'$erased','name':'PrefixExpired','payload':{'prefix':'g','except':[],'first_sequence':0,'last_sequence':9}}");
+        Path file = directory.resolve("trimmed.jsonl");
+        Files.write(file, lines.stream().map(line -> line.replace('\'', '"')).toList());
+
+        CommandRun run = run("import", file, "--erase");
+
+        assertThat(run.out()).contains("4 new, 0 already there, 0 failed, 1 erased");
+        assertThat(run.err())
+                .contains(
+                        "skipped 2 StreamTrimmed and PrefixExpired lines",
+                        "4 events received lower versions")
+                .doesNotContain("clients had appended");
+        assertThat(ask("ESCAN", "größe", "-", "+"))
+                .contains("Ann6", "Ann7", "Ann8")
+                .doesNotContain("Ann5");
+    }
+
+    @Test
+    void networkBackup_omitsExpiredEvents_andKeepsLastVersion() throws IOException {
+        store();
+        ask("ETRIM", STREAM, "ALL");
+        Path target = directory.resolve("target");
+        run("backup", target);
+        ask("EAPPEND", STREAM, "Named");
+        ask("ETRIM", STREAM, "BEFORE", "6");
+        run("backup", target);
+
+        assertThat(CommandRun.of(directory, "restore", "target", "--dir", "new").err()).isEmpty();
+        Path restored = directory.resolve("new");
+        MetaFile meta = EventStore.meta(restored).orElseThrow();
+        StoreOptions options =
+                StoreOptions.defaults()
+                        .withPartitioning(meta.partitionCount(), meta.bucketCount())
+                        .withSegmentSizeBytes(meta.segmentSizeBytes());
+        try (EventStore store = EventStore.open(restored, options)) {
+            StreamId stream = StreamId.of(STREAM);
+            assertThat(store.scanStream(stream, 0, Long.MAX_VALUE, 0, _ -> true)).isFalse();
+            assertThat(store.streamVersion(stream)).isEqualTo(5);
+            assertThat(store.reader().lifeStart(stream, store.partitionKeyOf(stream))).isEqualTo(5);
+        }
+        assertThat(ask("ECUT", "GONE", "x", "0", "1"))
+                .contains("partition must be a number from 0");
+    }
+
+    @Test
+    void cutAgain_includesEventsAppendedSinceFirstCut() throws IOException {
+        HostAndPort address = new HostAndPort("127.0.0.1", server.address().getPort());
+        try (RemoteStore source =
+                new RemoteStore(new RemoteServer(address, Credentials.NONE, null))) {
+            store();
+            ask("ETRIM", STREAM, "KEEP", "1");
+
+            EventBackup.Cut later = source.cutAgain();
+
+            assertThat(later.ends()).containsOnlyOnce(6L);
+            assertThat(later.features()).contains(Features.EXPIRED);
+        }
+    }
+
+    @Test
+    void invalidTombstoneLine_isReported() throws IOException {
+        Path file = directory.resolve("bad.jsonl");
+        Files.writeString(file, "{\"stream\":\"$erased\",\"name\":\"StreamErased\"}");
+        assertThat(run("import", file, "--erase", "--skip-bad").err())
+                .contains("line 1: the payload does not specify which events to erase");
+    }
+}

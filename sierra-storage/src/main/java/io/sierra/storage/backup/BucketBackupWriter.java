@@ -1,0 +1,539 @@
+package io.sierra.storage.backup;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.EventId;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.EventBackup.Event;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.check.LogEnd;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.GoneRuns;
+import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.index.WritePace;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.PackedFile;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.LogEntry;
+import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.Salts;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the events of a network backup into the target as the segments that a standalone server
+ * would have written for one bucket. It continues from the previous backup: that backup's last
+ * segment is copied and extended under a new name, and its earlier segments are reused unchanged.
+ */
+final class BucketBackupWriter implements AutoCloseable {
+    private static final int BATCH_BYTES = 1 << 20;
+
+    /** Segment bytes budgeted per stream version in a GONE frame; a version uses half of this. */
+    private static final int BYTES_PER_VERSION = 64;
+
+    private final BackupTarget target;
+    private final MetaFile store;
+    private final int bucketId;
+    private final long createdAtNanos;
+    private final BackupListener listener;
+    private final SegmentCopier copier;
+    private final FrameEncoder encoder = new FrameEncoder();
+    private final Salts salts = new Salts(new SecureRandom());
+
+    /** The tombstones among the new events. */
+    private final Erasures tombstones = new Erasures();
+
+    /** The completed segments. */
+    private final List<SegmentCopy> copies;
+
+    private final Map<Integer, Position> positions = new TreeMap<>();
+    private final Map<Integer, LastEvent> lastEvents = new HashMap<>();
+    private SegmentId segment;
+    private long fileOffset;
+    private int eventCount;
+    private ByteBuffer batch = newBatch(BATCH_BYTES);
+    private int copiedFiles;
+    private long copiedBytes;
+
+    /** The segment that is being written, or null until there is something new to write. */
+    private @Nullable DeviceFile file;
+
+    /** True if {@link #tombstones} includes an expiry tombstone. */
+    private boolean hasExpiries;
+
+    /** True if the current segment has GONE frames, which stand in for expired events. */
+    private boolean hasGoneFrames;
+
+    /** The last unexpired event of a partition. */
+    record LastEvent(long sequence, EventId id) {}
+
+    /**
+     * Creates a writer that continues the previous backup.
+     *
+     * @param earlier the bucket's segments in the previous backup
+     */
+    BucketBackupWriter(
+            BackupTarget target,
+            MetaFile store,
+            int bucketId,
+            List<SegmentCopy> earlier,
+            long nowMillis,
+            BackupListener listener)
+            throws IOException {
+        this.target = target;
+        this.store = store;
+        this.bucketId = bucketId;
+        this.createdAtNanos = TimeUnit.MILLISECONDS.toNanos(nowMillis);
+        this.listener = listener;
+        this.copier = new SegmentCopier(_ -> {});
+        this.copies = new ArrayList<>(earlier);
+        this.segment = segment(earlier.isEmpty() ? 0 : earlier.getLast().segmentNumber());
+        if (!earlier.isEmpty()) {
+            readEnd(earlier);
+        }
+    }
+
+    private SegmentId segment(int number) {
+        return new SegmentId(bucketId, number, SegmentId.saltOf(store.storeId()));
+    }
+
+    private static ByteBuffer newBatch(int lengthBytes) {
+        return ByteBuffer.allocate(lengthBytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** Finds each partition's end position and last event, which may be in an earlier segment. */
+    private void readEnd(List<SegmentCopy> earlier) throws IOException {
+        read(earlier.getLast(), /* isLast= */ true);
+        fileOffset = earlier.getLast().lengthBytes();
+        for (int i = earlier.size() - 2; i >= 0 && lastEvents.size() < positions.size(); i--) {
+            read(earlier.get(i), /* isLast= */ false);
+        }
+    }
+
+    private void read(SegmentCopy copy, boolean isLast) throws IOException {
+        Map<Integer, LastEvent> found = new HashMap<>();
+        try (FrameWalk frames = target.walk(copy, segment(copy.segmentNumber()))) {
+            while (frames.next()) {
+                DamagedRange damage = frames.damage();
+                if (damage != null) {
+                    throw new IOException(
+                            damage.problem() + ": the backup target is corrupt: use a new target");
+                }
+                FrameReader frame = frames.frame();
+                if (isLast && frame.kind() == FrameKind.CHECKPOINT) {
+                    frame.checkpoint().forEach(end -> positions.put(end.partitionId(), end));
+                } else if (frame.kind().isLogEntry()) {
+                    if (frame.kind().hasEvents()) {
+                        found.put(frame.partitionId(), lastEventIn(frame));
+                    }
+                    if (isLast) {
+                        eventCount += frame.eventCount();
+                        advancePosition(
+                                frame.partitionId(),
+                                frame.digest(),
+                                frame.lastLogIndex(),
+                                frame.endSequence());
+                    }
+                }
+            }
+        }
+        found.forEach(lastEvents::putIfAbsent);
+    }
+
+    private static LastEvent lastEventIn(FrameReader frame) {
+        long high = 0;
+        long low = 0;
+        while (frame.nextEvent()) {
+            high = frame.eventIdMostSignificantBits();
+            low = frame.eventIdLeastSignificantBits();
+        }
+        return new LastEvent(frame.endSequence() - 1, new EventId(high, low));
+    }
+
+    private void advancePosition(int partitionId, int digest, long logIndex, long endSequence) {
+        positions.put(
+                partitionId,
+                new Position(
+                        partitionId,
+                        digest,
+                        logIndex,
+                        EventStore.ALONE_TERM,
+                        endSequence,
+                        /* watermark= */ endSequence,
+                        /* damaged= */ false));
+    }
+
+    private Position positionOf(int partitionId) {
+        return positions.getOrDefault(partitionId, Position.none(partitionId));
+    }
+
+    /** Returns the sequence after the partition's last event in this backup. */
+    long endOf(int partitionId) {
+        return positionOf(partitionId).nextSequence();
+    }
+
+    /** Returns the partition's last event in the previous backup, or null if there is none. */
+    @Nullable LastEvent lastEventOf(int partitionId) {
+        return lastEvents.get(partitionId);
+    }
+
+    /** Appends the events of one transaction to their partition. */
+    void add(int partitionId, List<Event> transaction) throws IOException {
+        List<NewEvent> events = transaction.stream().map(Event::event).toList();
+        int length = Math.toIntExact(FrameEncoder.lengthOf(events));
+        prepareFrame(length);
+        Position before = positionOf(partitionId);
+        UUID transactionId = transaction.getFirst().transactionId();
+        LogEntry entry =
+                new LogEntry(
+                        FrameKind.EVENTS,
+                        partitionId,
+                        events.size(),
+                        before.lastLogIndex() + 1,
+                        EventStore.ALONE_TERM,
+                        before.nextSequence(),
+                        before.digest(),
+                        transactionId.getMostSignificantBits(),
+                        transactionId.getLeastSignificantBits(),
+                        transaction.getFirst().partitionKey(),
+                        salts.next());
+        BitSet erased = new BitSet();
+        for (int i = 0; i < transaction.size(); i++) {
+            erased.set(i, transaction.get(i).isErased());
+        }
+        int digest =
+                encoder.encodeEvents(
+                        batch,
+                        new FrameStamp(segment, fileOffset, fileOffset, before.nextSequence()),
+                        entry,
+                        events,
+                        transaction.stream().map(Event::id).toArray(EventId[]::new),
+                        transaction.stream().mapToLong(Event::streamVersion).toArray(),
+                        events.stream()
+                                .mapToLong(e -> TimeUnit.MILLISECONDS.toNanos(e.timestampMillis()))
+                                .toArray(),
+                        erased);
+        recordTombstone(partitionId, transaction);
+        advancePosition(
+                partitionId, digest, entry.logIndex(), before.nextSequence() + transaction.size());
+        fileOffset += length;
+        eventCount += events.size();
+        listener.read(length);
+    }
+
+    /** Appends a GONE frame for the partition's expired events up to {@code endSequence}. */
+    void addGone(int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
+            throws IOException {
+        Position before = positionOf(partitionId);
+        int maxVersions = (int) (store.segmentSizeBytes() / BYTES_PER_VERSION);
+        if (lastVersions.size() > maxVersions) { // split; each version took at least one sequence
+            addGone(
+                    partitionId,
+                    before.nextSequence() + maxVersions,
+                    lastVersions.subList(0, maxVersions));
+            addGone(
+                    partitionId,
+                    endSequence,
+                    lastVersions.subList(maxVersions, lastVersions.size()));
+            return;
+        }
+        long logIndex = before.lastLogIndex() + 1;
+        LostEntries run =
+                new LostEntries(
+                        partitionId,
+                        logIndex,
+                        logIndex,
+                        EventStore.ALONE_TERM,
+                        before.nextSequence(),
+                        endSequence,
+                        before.digest(),
+                        /* digest= */ salts.next(),
+                        lastVersions);
+        int length = Math.toIntExact(run.lengthBytes());
+        prepareFrame(length);
+        encoder.encodeGone(
+                batch,
+                new FrameStamp(segment, fileOffset, fileOffset, before.nextSequence()),
+                run,
+                length);
+        advancePosition(partitionId, run.digest(), logIndex, endSequence);
+        fileOffset += length;
+        eventCount += 1 + lastVersions.size(); // the number of index entries
+        hasGoneFrames = true;
+    }
+
+    /** Reserves space for a frame in the batch, rolling to a new segment if necessary. */
+    private void prepareFrame(int lengthBytes) throws IOException {
+        if (file == null) {
+            open();
+        }
+        if (fileOffset + lengthBytes + FrameEncoder.lengthOfEmpty() > store.segmentSizeBytes()
+                || eventCount >= SegmentLengths.DEFAULT.segmentEvents()) {
+            rollSegment();
+        }
+        ensureBatchCapacity(lengthBytes);
+    }
+
+    /** Records the transaction if it is a tombstone, since earlier segments may hold its events. */
+    void recordTombstone(int partitionId, List<Event> transaction) {
+        Event first = transaction.getFirst();
+        if (Erasure.isOrder(partitionId, first.partitionKey(), first.event())) {
+            Erasure tombstone =
+                    Erasure.parse(
+                            partitionId,
+                            first.streamVersion(),
+                            segment.segmentNumber(),
+                            /* timeNanos= */ 0,
+                            first.event().payload());
+            if (tombstone != null) {
+                tombstones.add(tombstone);
+                hasExpiries |= tombstone.expiry() != null;
+            }
+        }
+    }
+
+    /** Rewrites the segment copies that contain events which the tombstones erase or expire. */
+    private void applyTombstones() throws IOException {
+        Map<StreamKey, Long> highest = new HashMap<>();
+        for (int i = copies.size() - 1; i >= 0 && !tombstones.isEmpty(); i--) {
+            SegmentCopy copy = copies.get(i);
+            SegmentId id = segment(copy.segmentNumber());
+            SegmentEraser eraser =
+                    new SegmentEraser(id, tombstones::erase, /* isDead= */ _ -> false);
+            if (hasExpiries) {
+                collectExpiredVersions(copy, highest);
+                eraser.expiring(
+                        tombstones::expire,
+                        new GoneRuns(
+                                _ -> true,
+                                (high, low, version) ->
+                                        version
+                                                >= highest.getOrDefault(
+                                                        new StreamKey(high, low), version)));
+            }
+            if (eraser.isNeeded(target.open(copy), copy.lengthBytes())) {
+                copies.set(i, compact(copy, id, eraser, /* packs= */ i < copies.size() - 1));
+            }
+        }
+    }
+
+    /** Updates each stream's highest expired version, the only one that GONE frames must record. */
+    private void collectExpiredVersions(SegmentCopy copy, Map<StreamKey, Long> highest)
+            throws IOException {
+        try (FrameWalk frames = target.walk(copy, segment(copy.segmentNumber()))) {
+            FrameReader frame = frames.frame();
+            while (frames.nextValid()) {
+                if (frame.kind() == FrameKind.GONE) {
+                    frame.lostVersions()
+                            .forEach(named ->
+                                    highest.merge(
+                                            new StreamKey(named.keyHigh(), named.keyLow()),
+                                            named.firstVersion(),
+                                            Math::max));
+                }
+                while (frame.kind().hasEvents() && frame.nextEvent()) {
+                    if (tombstones.expire(frame)) {
+                        highest.merge(
+                                StreamKey.of(frame.streamId(), frame.partitionId()),
+                                frame.streamVersion(),
+                                Math::max);
+                    }
+                }
+            }
+        }
+    }
+
+    /** Rewrites a copy without deleted data. The last segment takes appends, so is not packed. */
+    private SegmentCopy compact(SegmentCopy copy, SegmentId id, SegmentEraser eraser, boolean packs)
+            throws IOException {
+        String path = temporaryPath();
+        if (packs) {
+            eraser.writePacked(
+                    target.open(copy),
+                    copy.lengthBytes(),
+                    createdAtNanos,
+                    target.device(),
+                    path,
+                    () -> WritePace.PROMPT);
+        } else {
+            eraser.write(
+                    target.open(copy), copy.lengthBytes(), createdAtNanos, target.device(), path);
+        }
+        eraser.verify(PackedFile.of(target.device().openForReading(path)), copy.lengthBytes());
+        String identity =
+                BackupCut.identity(id, createdAtNanos, LogEnd.of(copy.lengthBytes(), List.of()));
+        String plain = Backup.pathOf(target, id, identity);
+        String name = packs ? plain.replace(".evts", BackupTarget.PACKED_SUFFIX) : plain;
+        String sha256;
+        try (DeviceFile written = target.device().openForReading(path)) {
+            sha256 = copier.checksum(written);
+            copiedBytes += written.size();
+        }
+        target.device().rename(path, name);
+        copiedFiles++;
+        return new SegmentCopy(
+                bucketId, copy.segmentNumber(), name, copy.lengthBytes(), sha256, copy.damages());
+    }
+
+    private String temporaryPath() throws IOException {
+        return "%s/%010d%s"
+                .formatted(
+                        target.segmentsDirectory(bucketId),
+                        segment.segmentNumber(),
+                        AtomicFile.TEMPORARY_SUFFIX);
+    }
+
+    /** Starts writing: in a copy of the previous backup's last segment, or in a first segment. */
+    private void open() throws IOException {
+        if (copies.isEmpty()) {
+            create(/* previousDataEnd= */ 0);
+            return;
+        }
+        SegmentCopy last = copies.removeLast();
+        String path = temporaryPath();
+        try (DeviceFile source = target.open(last)) {
+            copier.copy(source, last.lengthBytes(), target.device(), path);
+        }
+        file = target.device().open(path);
+    }
+
+    private void create(long previousDataEnd) throws IOException {
+        String path = temporaryPath();
+        target.device().delete(path);
+        file = target.device().create(path);
+        int checkpointLength = (int) FrameEncoder.lengthOfCheckpoint(positions.size());
+        ensureBatchCapacity(SegmentHeader.LENGTH_BYTES + checkpointLength);
+        batch.put(
+                SegmentHeader.of(segment, store.storeId(), createdAtNanos, previousDataEnd)
+                        .encode());
+        encoder.encodeCheckpoint(
+                batch,
+                new FrameStamp(segment, SegmentHeader.LENGTH_BYTES, 0, 0),
+                positions.values());
+        fileOffset = SegmentHeader.LENGTH_BYTES + (long) checkpointLength;
+        eventCount = 0;
+        hasGoneFrames = false;
+    }
+
+    private void rollSegment() throws IOException {
+        long dataEnd = fileOffset;
+        completeSegment();
+        segment = segment.next();
+        create(dataEnd);
+    }
+
+    private void ensureBatchCapacity(int lengthBytes) throws IOException {
+        if (batch.remaining() < lengthBytes) {
+            write();
+            if (batch.remaining() < lengthBytes) {
+                batch = newBatch(lengthBytes);
+            }
+        }
+    }
+
+    /** Writes out the batch, which ends at {@link #fileOffset}. */
+    private void write() throws IOException {
+        DeviceFile open = file;
+        if (open != null && batch.position() > 0) {
+            long start = fileOffset - batch.position();
+            open.write(batch.flip(), start);
+            batch.clear();
+        }
+    }
+
+    /** Syncs and verifies the current segment, then renames it to its final name. */
+    private void completeSegment() throws IOException {
+        DeviceFile open = file;
+        if (open == null) {
+            return;
+        }
+        write();
+        open.sync();
+        open.close();
+        file = null;
+        String path = temporaryPath();
+        List<String> problems =
+                SegmentCopier.verify(
+                        target.device(), path, segment, target.device().describe(path), fileOffset);
+        if (!problems.isEmpty()) {
+            throw new IOException(
+                    "the data read back from the backup target differs from the data written: "
+                            + problems);
+        }
+        LogEnd end = LogEnd.of(fileOffset, positions.values());
+        String name =
+                Backup.pathOf(target, segment, BackupCut.identity(segment, createdAtNanos, end));
+        String sha256;
+        try (DeviceFile written = target.device().openForReading(path)) {
+            sha256 = copier.checksum(written);
+        }
+        target.device().rename(path, name);
+        copies.add(
+                new SegmentCopy(
+                        bucketId,
+                        segment.segmentNumber(),
+                        name,
+                        fileOffset,
+                        sha256,
+                        /* damages= */ List.of()));
+        copiedFiles++;
+        copiedBytes += fileOffset;
+    }
+
+    /** Completes the bucket and returns all its segments, which are then durable. */
+    List<SegmentCopy> finish() throws IOException {
+        if (copies.isEmpty() && file == null) {
+            open(); // even an empty bucket has a segment
+        }
+        if (hasGoneFrames || hasExpiries) {
+            // Seal the segment: only a sealed one can be packed, and its known end limits what
+            // corruption can lose.
+            rollSegment();
+        }
+        completeSegment();
+        applyTombstones();
+        target.device().syncDirectory(target.segmentsDirectory(bucketId));
+        return List.copyOf(copies);
+    }
+
+    int copiedFiles() {
+        return copiedFiles;
+    }
+
+    long copiedBytes() {
+        return copiedBytes;
+    }
+
+    /** Closes the file. {@link BackupTarget#prune} removes an unfinished segment. */
+    @Override
+    public void close() throws IOException {
+        DeviceFile open = file;
+        if (open != null) {
+            file = null;
+            open.close();
+        }
+    }
+}

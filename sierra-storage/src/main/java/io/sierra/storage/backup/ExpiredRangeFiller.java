@@ -1,0 +1,120 @@
+package io.sierra.storage.backup;
+
+import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.segment.LostEntries;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forwards a partition's events to a listener and reports the expired ranges between them. Events
+ * are buffered so that one query covers all their gaps. The query must follow the read, because
+ * more events may expire at any time.
+ */
+final class ExpiredRangeFiller implements EventBackup.Receiver {
+    private static final int MAX_BUFFERED_EVENTS = 1_000;
+    private static final long MAX_BUFFERED_BYTES = 8 << 20;
+
+    /** Receives events and gaps in sequence order. */
+    interface Listener {
+        void onEvent(EventBackup.Event event) throws IOException;
+
+        /** Reports a gap up to {@code endSequence} (exclusive), with the last versions in it. */
+        void onGone(long endSequence, List<LostEntries.Versions> lastVersions) throws IOException;
+    }
+
+    private final EventBackup.Source source;
+    private final int partitionId;
+    private final Listener listener;
+    private final List<EventBackup.Event> buffered = new ArrayList<>();
+    private long bufferedBytes;
+
+    /** The first sequence that was not forwarded yet. */
+    private long next;
+
+    /** The expired range that the source last returned, or null if it must be queried again. */
+    private @Nullable ExpiredRange lastRange;
+
+    /** The index of the next unprocessed entry in that range's last versions. */
+    private int versionIndex;
+
+    ExpiredRangeFiller(EventBackup.Source source, int partitionId, long first, Listener listener) {
+        this.source = source;
+        this.partitionId = partitionId;
+        this.next = first;
+        this.listener = listener;
+    }
+
+    @Override
+    public void receive(EventBackup.Event event) throws IOException {
+        buffered.add(event);
+        bufferedBytes += (long) event.event().payload().length + event.event().metadata().length;
+        if (buffered.size() == MAX_BUFFERED_EVENTS || bufferedBytes > MAX_BUFFERED_BYTES) {
+            flushUpTo(event.sequence() + 1);
+        }
+    }
+
+    /** Forwards all buffered events and gaps before {@code end}, up to which events were read. */
+    void flushUpTo(long end) throws IOException {
+        lastRange = null;
+        for (EventBackup.Event event : buffered) {
+            forwardGap(event.sequence(), end);
+            if (event.sequence() != next) {
+                throw missing(next);
+            }
+            listener.onEvent(event);
+            next++;
+        }
+        forwardGap(end, end);
+        buffered.clear();
+        bufferedBytes = 0;
+    }
+
+    private void forwardGap(long gapEnd, long readEnd) throws IOException {
+        while (next < gapEnd) {
+            ExpiredRange range = lastRange;
+            if (range == null || range.endSequence() <= next) {
+                range = source.gone(partitionId, next, readEnd);
+                if (range == null || range.endSequence() <= next) {
+                    throw missing(next);
+                }
+                if (range.lostSequence() != ExpiredRange.NONE) {
+                    throw missing(range.lostSequence());
+                }
+                lastRange = range;
+                versionIndex = 0;
+            }
+            long end = Math.min(gapEnd, range.endSequence());
+            listener.onGone(end, versionsBefore(end, range.lastVersions()));
+            next = end;
+        }
+    }
+
+    /** Returns the gap's last versions, except for events that were read before they expired. */
+    private List<LostEntries.Versions> versionsBefore(
+            long end, List<ExpiredRange.LastVersion> all) {
+        List<LostEntries.Versions> versions = new ArrayList<>();
+        for (;
+                versionIndex < all.size() && all.get(versionIndex).sequence() < end;
+                versionIndex++) {
+            ExpiredRange.LastVersion last = all.get(versionIndex);
+            if (last.sequence() >= next) {
+                versions.add(
+                        new LostEntries.Versions(
+                                last.stream().high(),
+                                last.stream().low(),
+                                last.version(),
+                                /* count= */ 1));
+            }
+        }
+        return versions;
+    }
+
+    private IOException missing(long sequence) {
+        return new IOException(
+                "partition %d lacks event %d: a store with an accepted data loss can only"
+                                .formatted(partitionId, sequence)
+                        + " be backed up from its files, with --dir");
+    }
+}

@@ -1,0 +1,358 @@
+package io.sierra.storage.backup;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.TombstoneReplayer.Snapshot;
+import io.sierra.storage.backup.TombstoneReplayer.Tombstone;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the tombstones in backups newer than the one being restored, and applies their erasures to
+ * the restored segments, so that erased data does not come back.
+ *
+ * <p>A store may diverge after a restore and still be backed up into the same target. Its
+ * tombstones then name versions that are different events in this history, or were never erased in
+ * it. So only backups that continue the restored backup count: they must have the last event of
+ * each of its partitions or, if that event has expired, the latest one before it.
+ */
+final class LaterTombstoneScanner {
+    private static final String NOT_APPLIED = "; any tombstones there are not applied";
+
+    private final BackupTarget source;
+    private final BackupManifest manifest;
+    private final BackupListener listener;
+    private final Erasures erasures = new Erasures();
+    private final TombstoneReplayer expiries;
+
+    /** The tombstones collected so far, with their segment numbers cleared. */
+    private final Set<Tombstone> collected = new HashSet<>();
+
+    /** Sequence of the last event in the restored backup, by partition id. */
+    private final Map<Integer, Long> lastSequences = new HashMap<>();
+
+    /** Caches the scan results by file name, since backups share most files. */
+    private final Map<String, ScanResult> byFile = new HashMap<>();
+
+    private record EventPosition(int partitionId, long sequence) {
+        static final Comparator<EventPosition> ORDER =
+                Comparator.comparingInt(EventPosition::partitionId)
+                        .thenComparingLong(EventPosition::sequence);
+    }
+
+    /** An event's fingerprint and location. */
+    private record LocatedFingerprint(
+            EventPosition position, int segmentNumber, EventFingerprint fingerprint) {}
+
+    /** The fields that identify an event and that no erasure changes. */
+    private record EventFingerprint(
+            long idHigh, long idLow, long timestampNanos, long streamVersion) {}
+
+    /**
+     * The result of scanning one or more segments.
+     *
+     * @param tombstones the tombstones, ordered by partition, then by sequence
+     * @param firstSequences the lowest sequence of any entry, by partition id
+     * @param fingerprints the last event up to {@link #lastSequences}, by partition id
+     * @param snapshots the kinds of snapshot stored after the restored backup
+     */
+    private record ScanResult(
+            NavigableMap<EventPosition, Tombstone> tombstones,
+            Map<Integer, Long> firstSequences,
+            Map<Integer, LocatedFingerprint> fingerprints,
+            Set<Snapshot> snapshots) {
+        ScanResult() {
+            this(
+                    new TreeMap<>(EventPosition.ORDER),
+                    new HashMap<>(),
+                    new HashMap<>(),
+                    new HashSet<>());
+        }
+
+        /** On a replica, an entry replaces the uncommitted ones from its sequence on. */
+        void onEntry(int partitionId, long sequence) {
+            firstSequences.merge(partitionId, sequence, Math::min);
+            tombstones
+                    .subMap(
+                            new EventPosition(partitionId, sequence),
+                            new EventPosition(partitionId, Long.MAX_VALUE))
+                    .clear();
+        }
+    }
+
+    /** Collects the tombstones of later backups, reading only the segments that differ. */
+    LaterTombstoneScanner(BackupTarget source, BackupManifest manifest, BackupListener listener)
+            throws IOException {
+        this.source = source;
+        this.manifest = manifest;
+        this.listener = listener;
+        this.expiries = new TombstoneReplayer(listener);
+        manifest.partitions()
+                .forEach(end -> lastSequences.put(end.partitionId(), end.lastSequence()));
+        BackupTarget.Contents contents = source.contents();
+        contents.problems().forEach(problem -> listener.damaged(problem + NOT_APPLIED));
+        for (BackupManifest later : contents.readable()) {
+            if (later.id().compareTo(manifest.id()) > 0) {
+                collectFrom(later);
+            }
+        }
+    }
+
+    private void collectFrom(BackupManifest later) throws IOException {
+        ScanResult theirs = scanUnshared(later, manifest);
+        boolean hasNewTombstones = !collected.containsAll(theirs.tombstones.values());
+        if (!hasNewTombstones && (expiries.isEmpty() || theirs.snapshots.isEmpty())) {
+            return;
+        }
+        if (!continuesRestoredBackup(
+                later, theirs.fingerprints, scanUnshared(manifest, later).fingerprints)) {
+            if (hasNewTombstones) {
+                listener.ofAnotherHistory(later.id());
+            }
+            return;
+        }
+        theirs.snapshots.forEach(expiries::add);
+        for (Map.Entry<EventPosition, Tombstone> entry : theirs.tombstones.entrySet()) {
+            Tombstone tombstone = entry.getValue();
+            if (!collected.add(tombstone)) {
+                continue;
+            }
+            // Erasures too need a tombstone, or a repair from this backup would restore the
+            // contents.
+            if (entry.getKey().sequence
+                    > lastSequences.getOrDefault(entry.getKey().partitionId, -1L)) {
+                expiries.add(tombstone);
+            }
+            if (tombstone.erasure().expiry() == null) {
+                // Renumber, because diverged histories reuse the same tombstone numbers.
+                erasures.add(tombstone.erasure().withNumber(collected.size()));
+            }
+        }
+    }
+
+    /** Returns true if {@code later} continues the restored backup, allowing for corruption. */
+    private boolean continuesRestoredBackup(
+            BackupManifest later,
+            Map<Integer, LocatedFingerprint> theirs,
+            Map<Integer, LocatedFingerprint> ours)
+            throws IOException {
+        Map<Integer, Long> ends = new HashMap<>();
+        later.partitions().forEach(end -> ends.put(end.partitionId(), end.lastSequence()));
+        boolean isShorter =
+                lastSequences.entrySet().stream()
+                        .anyMatch(last -> ends.getOrDefault(last.getKey(), -1L) < last.getValue());
+        for (LocatedFingerprint their : theirs.values()) {
+            LocatedFingerprint our = ours.get(their.position.partitionId);
+            EventFingerprint fingerprint =
+                    our != null && our.position.equals(their.position)
+                            ? our.fingerprint
+                            : restoredFingerprintAt(their);
+            if (fingerprint != null && !fingerprint.equals(their.fingerprint)) {
+                return false;
+            }
+        }
+        return !(isShorter && later.damages().isEmpty());
+    }
+
+    /** Returns the restored backup's fingerprint at another event's position, or null if none. */
+    private @Nullable EventFingerprint restoredFingerprintAt(LocatedFingerprint their)
+            throws IOException {
+        EventPosition position = their.position;
+        int bucketId = manifest.store().partitioning().bucketOf(position.partitionId);
+        for (SegmentCopy copy : manifest.segments()) {
+            if (copy.bucketId() == bucketId && copy.segmentNumber() == their.segmentNumber) {
+                try (FrameWalk frames = source.walk(copy, idOf(copy))) {
+                    FrameReader frame = frames.frame();
+                    EventFingerprint last =
+                            null; // on a replica, a later frame replaces an earlier one
+                    while (frames.nextValid()) {
+                        if (frame.kind().hasEvents()
+                                && frame.partitionId() == position.partitionId
+                                && frame.firstSequence() <= position.sequence
+                                && position.sequence < frame.endSequence()) {
+                            last = fingerprintOf(frame, position.sequence);
+                        }
+                    }
+                    return last;
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Scans the segments that are in {@code backup} but not in {@code other}. */
+    private ScanResult scanUnshared(BackupManifest backup, BackupManifest other)
+            throws IOException {
+        Set<String> shared =
+                other.segments().stream().map(SegmentCopy::file).collect(Collectors.toSet());
+        ScanResult all = new ScanResult();
+        for (SegmentCopy copy : backup.segments()) {
+            if (!shared.contains(copy.file()) && !copy.file().isEmpty()) {
+                ScanResult scanned = byFile.get(copy.file());
+                if (scanned == null) {
+                    scanned = read(copy);
+                    byFile.put(copy.file(), scanned);
+                }
+                scanned.firstSequences.forEach(all::onEntry);
+                all.tombstones.putAll(scanned.tombstones);
+                all.fingerprints.putAll(scanned.fingerprints);
+                all.snapshots.addAll(scanned.snapshots);
+            }
+        }
+        return all;
+    }
+
+    private ScanResult read(SegmentCopy copy) throws IOException {
+        ScanResult scanned = new ScanResult();
+        if (source.lengthOf(copy.file()) < 0) {
+            listener.damaged(
+                    source.describe(copy) + " is missing: its tombstones cannot be applied");
+            return scanned;
+        }
+        try (FrameWalk frames = source.walk(copy, idOf(copy))) {
+            while (frames.next()) {
+                DamagedRange damage = frames.damage();
+                if (damage == null && frames.frame().kind().isLogEntry()) {
+                    FrameReader entry = frames.frame();
+                    scanned.onEntry(entry.partitionId(), entry.firstSequence());
+                    if (entry.kind().hasEvents()) {
+                        scanFrame(entry, scanned);
+                    }
+                } else if (damage != null && !manifest.segments().contains(copy)) {
+                    listener.damaged(damage.problem() + NOT_APPLIED);
+                }
+            }
+        }
+        return scanned;
+    }
+
+    private void scanFrame(FrameReader frame, ScanResult scanned) throws IOException {
+        int partitionId = frame.partitionId();
+        long last = lastSequences.getOrDefault(partitionId, -1L);
+        boolean isRestored = frame.firstSequence() <= last;
+        Erasure tombstone = Erasure.in(frame);
+        // Skip restored expiries: reapplying the deletion of an earlier stream generation would
+        // delete the current one.
+        if (tombstone != null && !(isRestored && tombstone.expiry() != null)) {
+            scanned.tombstones.put(
+                    new EventPosition(partitionId, frame.firstSequence()),
+                    Tombstone.of(tombstone.inSegment(0), payloadOf(frame)));
+        }
+        if (!isRestored) {
+            collectSnapshots(frame, scanned.snapshots);
+        }
+        if (isRestored) {
+            long sequence = Math.min(last, frame.endSequence() - 1);
+            scanned.fingerprints.put(
+                    partitionId,
+                    new LocatedFingerprint(
+                            new EventPosition(partitionId, sequence),
+                            frame.segment().segmentNumber(),
+                            fingerprintOf(frame, sequence)));
+        }
+    }
+
+    private static byte[] payloadOf(FrameReader tombstone) {
+        tombstone.moveToEvent(0);
+        byte[] payload = new byte[tombstone.payloadLengthBytes()];
+        tombstone.copyPayload(payload, 0);
+        return payload;
+    }
+
+    private static void collectSnapshots(FrameReader frame, Set<Snapshot> snapshots) {
+        for (frame.rewindEvents(); frame.nextEvent(); ) {
+            StreamId base = SnapshotStreams.baseOf(frame.streamId());
+            if (base != null) {
+                byte[] metadata = new byte[frame.metadataLengthBytes()];
+                frame.copyMetadata(metadata, 0);
+                SnapshotStreams.Header header = SnapshotStreams.headerOf(metadata);
+                snapshots.add(
+                        new Snapshot(
+                                new RestoredStream(frame.partitionId(), base, frame.partitionKey()),
+                                header == null ? TrimLimit.UNKNOWN_KIND : header.kind()));
+            }
+        }
+    }
+
+    private static EventFingerprint fingerprintOf(FrameReader frame, long sequence) {
+        frame.moveToEvent((int) (sequence - frame.firstSequence()));
+        return new EventFingerprint(
+                frame.eventIdMostSignificantBits(),
+                frame.eventIdLeastSignificantBits(),
+                frame.timestampNanos(),
+                frame.streamVersion());
+    }
+
+    private SegmentId idOf(SegmentCopy copy) {
+        return new SegmentId(
+                copy.bucketId(), copy.segmentNumber(), SegmentId.saltOf(manifest.storeId()));
+    }
+
+    /** Returns the tombstones to write into the restored store. */
+    TombstoneReplayer expiries() {
+        return expiries;
+    }
+
+    /** Returns the number of erasures found. */
+    int count() {
+        return erasures.count();
+    }
+
+    /** Rewrites a restored segment without its erased contents; returns true if it had any. */
+    boolean applyTo(SegmentCopy copy, Device device, long nowNanos) throws IOException {
+        if (erasures.isEmpty()) {
+            return false;
+        }
+        try {
+            return rewrite(copy, device, nowNanos);
+        } catch (CorruptSegmentException e) {
+            if (copy.damages().isEmpty()) {
+                throw e;
+            }
+            listener.skipped("cannot erase events from a corrupt file: " + e.getMessage());
+            return false;
+        }
+    }
+
+    private boolean rewrite(SegmentCopy copy, Device device, long nowNanos) throws IOException {
+        SegmentId id = idOf(copy);
+        SegmentEraser eraser = new SegmentEraser(id, erasures::concern, /* isDead= */ _ -> false);
+        if (!copy.damages().isEmpty()) {
+            var _ = eraser.passingDamage();
+        }
+        boolean isNeeded =
+                eraser.isNeeded(device.openForReading(id.dataFile()), copy.lengthBytes());
+        if (isNeeded) {
+            String path = id.dataFile() + AtomicFile.TEMPORARY_SUFFIX;
+            eraser.write(
+                    device.openForReading(id.dataFile()),
+                    copy.lengthBytes(),
+                    nowNanos,
+                    device,
+                    path);
+            eraser.verify(device.openForReading(path), copy.lengthBytes());
+            device.rename(path, id.dataFile());
+            device.syncDirectory(id.directory());
+        }
+        return isNeeded;
+    }
+}

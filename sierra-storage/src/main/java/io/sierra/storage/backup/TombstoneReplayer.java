@@ -1,0 +1,334 @@
+package io.sierra.storage.backup;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.internal.CheckpointStreams;
+import io.sierra.storage.read.internal.StreamTrim;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the tombstones of later backups to a restored store. Each tombstone is recreated for the
+ * events that the store has, because the original names versions and sequences that new appends
+ * will get.
+ *
+ * <p>Erasures, deletions of whole streams and expiry by age always apply. Of a stream's other
+ * trims, the largest within its {@link TrimLimit} applies.
+ */
+final class TombstoneReplayer {
+    /** The number of tombstones that share one sync. */
+    private static final int BATCH_SIZE = 1_000;
+
+    private static final String NOT_ERASED =
+            "; WARNING: a later erasure did not cover the trimmed events; repeat EERASE if you"
+                    + " meant to erase the whole stream";
+
+    /**
+     * A tombstone in a later backup.
+     *
+     * @param key the partition key of its stream; unused for a prefix tombstone
+     */
+    record Tombstone(Erasure erasure, PartitionKey key, TrimDetails details) {
+        static Tombstone of(Erasure erasure, byte[] payload) throws IOException {
+            return new Tombstone(
+                    erasure,
+                    erasure.expiry() instanceof Expiry.Prefix
+                            ? Erasure.keyOf(erasure.partitionId())
+                            : Erasure.keyIn(payload),
+                    TrimDetails.parse(payload));
+        }
+
+        RestoredStream stream() {
+            return new RestoredStream(erasure.partitionId(), erasure.streamId(), key);
+        }
+    }
+
+    /** A kind of snapshot that a stream has in a later backup. */
+    record Snapshot(RestoredStream stream, String kind) {}
+
+    /** The later trims of a stream, each as the first version that it kept. */
+    private static final class StreamTrims {
+        boolean isAll;
+        long byAge;
+        final NavigableSet<Long> partial = new TreeSet<>();
+    }
+
+    private final Map<RestoredStream, StreamTrims> trims = new LinkedHashMap<>();
+    private final Map<RestoredStream, Set<String>> snapshotKinds = new HashMap<>();
+    private final List<Tombstone> prefixes = new ArrayList<>();
+    private final List<Tombstone> erasures = new ArrayList<>();
+    private final List<CompletableFuture<AppendResult>> inFlight = new ArrayList<>();
+
+    /** A prefix has tombstones in many partitions, and is reported once. */
+    private final Set<String> reportedPrefixes = new HashSet<>();
+
+    private final BackupListener listener;
+    private int stored;
+
+    TombstoneReplayer(BackupListener listener) {
+        this.listener = listener;
+    }
+
+    /** Adds a tombstone. Each partition's tombstones must be added oldest first. */
+    void add(Tombstone tombstone) {
+        Erasure erasure = tombstone.erasure;
+        switch (erasure.expiry()) {
+            case null -> erasures.add(tombstone);
+            case Expiry.Prefix _ -> prefixes.add(tombstone);
+            case Expiry.Trim trim -> {
+                if (trim.isAll() || !holdsCheckpoints(tombstone.stream())) {
+                    StreamTrims streamTrims =
+                            trims.computeIfAbsent(tombstone.stream(), _ -> new StreamTrims());
+                    streamTrims.isAll |= trim.isAll();
+                    if (tombstone.details.isByAge()) {
+                        streamTrims.byAge = Math.max(streamTrims.byAge, erasure.lastVersion() + 1);
+                    } else {
+                        streamTrims.partial.add(erasure.lastVersion() + 1);
+                    }
+                }
+            }
+        }
+    }
+
+    /** Returns true for a stream whose trims rely on newer checkpoints, which are not restored. */
+    private static boolean holdsCheckpoints(RestoredStream stream) {
+        return CheckpointStreams.contains(stream.id().toString())
+                || StreamTrim.isReserved(stream.id(), stream.key());
+    }
+
+    void add(Snapshot snapshot) {
+        kindsOf(snapshot.stream).add(snapshot.kind);
+    }
+
+    private Set<String> kindsOf(RestoredStream stream) {
+        return snapshotKinds.computeIfAbsent(stream, _ -> new HashSet<>());
+    }
+
+    boolean isEmpty() {
+        return trims.isEmpty() && prefixes.isEmpty() && erasures.isEmpty();
+    }
+
+    /**
+     * Writes the tombstones, except in offline partitions.
+     *
+     * @param device the complete restored store, whose settings are {@code meta}
+     * @return the number of tombstones written
+     */
+    int applyTo(Device device, MetaFile meta) throws IOException {
+        StoreOptions options =
+                StoreOptions.defaults()
+                        .withPartitioning(meta.partitionCount(), meta.bucketCount())
+                        .withSegmentSizeBytes(meta.segmentSizeBytes());
+        try (EventStore store = EventStore.open(device, options)) {
+            long[] ends = store.reader().watermarks(meta.partitioning());
+            trims.keySet()
+                    .removeIf(stream ->
+                            isOffline(store, stream.partitionId(), stream.id() + ": trim"));
+            for (RestoredStream stream : trims.keySet()) {
+                kindsOf(stream).addAll(TrimLimit.kindsOf(stream, store.reader()));
+            }
+            for (Tombstone erasure : erasures) {
+                erase(store, erasure);
+            }
+            for (Tombstone prefix : prefixes) {
+                expire(store, prefix, ends[prefix.erasure.partitionId()]);
+            }
+            for (Map.Entry<RestoredStream, StreamTrims> entry : trims.entrySet()) {
+                trimUnconditionally(store, entry.getKey(), entry.getValue());
+            }
+            awaitReplies(); // those tombstones may have removed snapshots
+            // The report may be truncated, so process the streams that need attention first.
+            Set<RestoredStream> erased = erasedFromFirstKeptEvent();
+            Set<RestoredStream> streams = new LinkedHashSet<>(erased);
+            streams.addAll(trims.keySet());
+            for (RestoredStream stream : streams) {
+                trimWithinLimit(store, stream, erased.contains(stream));
+            }
+            awaitReplies();
+        }
+        return stored;
+    }
+
+    /**
+     * Finds the streams with an erasure that starts where a trim ended. It may have been meant for
+     * the whole stream, but its tombstone names only the events that were left.
+     */
+    private Set<RestoredStream> erasedFromFirstKeptEvent() {
+        Set<RestoredStream> streams = new LinkedHashSet<>();
+        for (Tombstone tombstone : erasures) {
+            StreamTrims later = trims.get(tombstone.stream());
+            if (later != null && later.partial.contains(tombstone.erasure.firstVersion())) {
+                streams.add(tombstone.stream());
+            }
+        }
+        return streams;
+    }
+
+    /** Returns true, and reports the deletion as skipped, if the partition is offline. */
+    private boolean isOffline(EventStore store, int partitionId, String deletion) {
+        boolean isOffline = store.failureOf(partitionId) != null;
+        if (isOffline) {
+            listener.skipped("%s: partition %d is offline".formatted(deletion, partitionId));
+        }
+        return isOffline;
+    }
+
+    private void erase(EventStore store, Tombstone tombstone) throws IOException {
+        Erasure erasure = tombstone.erasure;
+        int id = erasure.partitionId();
+        if (isOffline(store, id, erasure.streamId() + ": erasure from corrupt parts")) {
+            return;
+        }
+        EraseOrder recreated =
+                EraseOrder.of(
+                        store.reader(),
+                        id,
+                        erasure.streamId(),
+                        tombstone.key,
+                        store.reader().watermark(id),
+                        erasure.firstVersion(),
+                        erasure.lastVersion(),
+                        /* id= */ null,
+                        /* user= */ null);
+        if (recreated != null) {
+            append(store, id, recreated.event());
+            listener.applied(
+                    "%s: erasure of versions %d to %d"
+                            .formatted(
+                                    erasure.streamId(),
+                                    recreated.firstVersion(),
+                                    recreated.lastVersion()));
+        }
+    }
+
+    private void expire(EventStore store, Tombstone tombstone, long restoredEnd)
+            throws IOException {
+        Erasure erasure = tombstone.erasure;
+        int id = erasure.partitionId();
+        long end = Math.min(erasure.lastSequence() + 1, restoredEnd);
+        if (erasure.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
+                && !isOffline(store, id, prefix + "*: expiry by age")
+                && erasure.firstSequence() < end) {
+            long latestMillis = tombstone.details.latestMillis();
+            append(
+                    store,
+                    id,
+                    ExpiryOrders.prefix(
+                            id, prefix, except, erasure.firstSequence(), end, latestMillis));
+            if (reportedPrefixes.add(prefix)) {
+                listener.applied(prefix + "*: expiry by age");
+            }
+        }
+    }
+
+    private void trimUnconditionally(EventStore store, RestoredStream stream, StreamTrims later)
+            throws IOException {
+        int id = stream.partitionId();
+        EventReader reader = store.reader();
+        if (later.isAll) {
+            EraseOrder all =
+                    ExpiryOrders.trimAll(
+                            reader,
+                            id,
+                            stream.id(),
+                            stream.key(),
+                            reader.watermark(id),
+                            /* id= */ null,
+                            /* user= */ null);
+            if (all != null) {
+                append(store, id, all.event());
+                listener.applied(stream.id() + ": deletion of the whole stream");
+            }
+        } else {
+            EraseOrder byAge = trim(reader, stream, later.byAge);
+            if (byAge != null) {
+                append(store, id, byAge.byAge().event());
+                listener.applied(
+                        "%s: expiry by age before version %d"
+                                .formatted(stream.id(), byAge.lastVersion() + 1));
+            }
+        }
+    }
+
+    private void trimWithinLimit(EventStore store, RestoredStream stream, boolean isErasedLater)
+            throws IOException {
+        NavigableSet<Long> partial = Objects.requireNonNull(trims.get(stream)).partial;
+        EventReader reader = store.reader();
+        long first =
+                reader.firstVersion(
+                        stream.id(), stream.key(), reader.watermark(stream.partitionId()));
+        if (first < 0 || partial.higher(first) == null) {
+            return; // no trim has anything left to remove
+        }
+        TrimLimit limit = TrimLimit.of(stream, kindsOf(stream), reader);
+        Long before = partial.floor(limit.beforeVersion());
+        EraseOrder trim = before == null ? null : trim(reader, stream, before);
+        if (trim != null) {
+            append(store, stream.partitionId(), trim.event());
+            listener.applied("%s: trim before version %d".formatted(stream.id(), before));
+        }
+        if (partial.last() > limit.beforeVersion()) {
+            listener.skipped(
+                    "%s: trim before version %d: %s%s"
+                            .formatted(
+                                    stream.id(),
+                                    partial.last(),
+                                    limit.reason(),
+                                    isErasedLater ? NOT_ERASED : ""));
+        }
+    }
+
+    private static @Nullable EraseOrder trim(EventReader reader, RestoredStream stream, long before)
+            throws IOException {
+        return ExpiryOrders.trim(
+                reader,
+                stream.partitionId(),
+                stream.id(),
+                stream.key(),
+                reader.watermark(stream.partitionId()),
+                before,
+                /* id= */ null,
+                /* user= */ null);
+    }
+
+    private void append(EventStore store, int partitionId, NewEvent tombstone) throws IOException {
+        inFlight.add(store.appendAsync(Erasure.keyOf(partitionId), List.of(tombstone)));
+        stored++;
+        if (inFlight.size() == BATCH_SIZE) {
+            awaitReplies();
+        }
+    }
+
+    private void awaitReplies() throws IOException {
+        for (CompletableFuture<AppendResult> reply : inFlight) {
+            if (reply.join() instanceof AppendResult.Refused(Failure failure)) {
+                throw new IOException("cannot store a tombstone from a later backup: " + failure);
+            }
+        }
+        inFlight.clear();
+    }
+}
