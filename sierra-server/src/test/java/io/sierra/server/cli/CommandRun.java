@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * Runs a command line in this process, and holds its exit code and output.
+ *
  * @param out standard output, excluding the log
  * @param err standard error
  */

@@ -33,7 +33,8 @@ final class MemoryScriptTest {
         "200, cluster, -Xms32m -Xmx48m",
         "200, --version, -Xms32m -Xmx48m"
     })
-    void heapSize_dependsOnMachineMemoryAndCommand(long mebibytes, String argument, String flags) throws Exception {
+    void heapSize_dependsOnMachineMemoryAndCommand(long mebibytes, String argument, String flags)
+            throws Exception {
         machineWith(mebibytes);
 
         assertThat(heapFor(argument, Map.of())).isEqualTo(flags);

@@ -336,7 +336,8 @@ final class NodeLauncherTest {
     /** A node listens on the configured cluster port and on that port plus 97. */
     @ParameterizedTest
     @CsvSource({"0, network.cluster_address", "97, the port of network.cluster_address plus 97"})
-    void launch_clusterPortInUse_failsWithoutCreatingStore(int above, String setting) throws Exception {
+    void launch_clusterPortInUse_failsWithoutCreatingStore(int above, String setting)
+            throws Exception {
         try (ServerSocket other = listenAbove(above)) {
             int port = other.getLocalPort();
             Path store = directory.resolve("store");
@@ -400,8 +401,7 @@ final class NodeLauncherTest {
     }
 
     @Test
-    void autoBucketCount_partitionCountMismatch_reportsPartitionCount()
-            throws Exception {
+    void autoBucketCount_partitionCountMismatch_reportsPartitionCount() throws Exception {
         TestLauncher.launch(settings(Map.of("SIERRA_BUCKET_COUNT", "4"))).close();
         Settings fewer =
                 settings(Map.of("SIERRA_BUCKET_COUNT", "auto", "SIERRA_PARTITION_COUNT", "2"));

@@ -131,8 +131,10 @@ final class AcceptLossTest {
             for (Long version : versions) {
                 assertThat(nextEvent(stream).get("stream_version").number()).isEqualTo(version);
             }
-            long firstAfterGap = sequences.stream().filter(n -> n > firstLost).findFirst().orElseThrow();
-            assertThat(nextEvent(fromGap).get("partition_sequence").number()).isEqualTo(firstAfterGap);
+            long firstAfterGap =
+                    sequences.stream().filter(n -> n > firstLost).findFirst().orElseThrow();
+            assertThat(nextEvent(fromGap).get("partition_sequence").number())
+                    .isEqualTo(firstAfterGap);
             assertThat(append(writer, "s").get("partition_sequence").number()).isEqualTo(EVENTS);
             assertThat(nextEvent(partition).get("partition_sequence").number()).isEqualTo(EVENTS);
             assertThat(nextEvent(stream).get("stream_version").number()).isEqualTo(EVENTS / 2);

@@ -36,7 +36,8 @@ final class BackupCommandsTest {
         while (Files.exists(filled.segment(0, last + 1))) {
             last++;
         }
-        FilledStoreFixture.flip(filled.segment(0, last), 100); // in the checkpoint of the open segment
+        FilledStoreFixture.flip(
+                filled.segment(0, last), 100); // in the checkpoint of the open segment
 
         CommandRun made = run("backup", "target", "--dir", "data");
         assertThat(made.exitCode()).isEqualTo(1);

@@ -18,7 +18,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A test store on disk with many small segments, in two buckets of two partitions each. Its sealed segments are indexed, some in merged runs. The fixture tracks the appended events.
+ * A test store on disk with many small segments, in two buckets of two partitions each. Its sealed
+ * segments are indexed, some in merged runs. The fixture tracks the appended events.
  */
 final class FilledStoreFixture {
     private static final StoreOptions OPTIONS =
@@ -66,8 +67,8 @@ final class FilledStoreFixture {
     }
 
     /**
- * Returns true if there are enough segments, and the last sealed one is not in a merged run.
- */
+     * Returns true if there are enough segments, and the last sealed one is not in a merged run.
+     */
     private static boolean hasSegments(EventStore store) {
         return Stream.of(store.bucket(0).status(), store.bucket(1).status())
                 .allMatch(bucket -> bucket.segments() >= SEGMENTS && bucket.segments() % 4 != 1);

@@ -20,7 +20,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A test store on disk with small segments: two buckets of two partitions each, and {@value #EVENTS} events of 10,000 bytes in seven streams.
+ * A test store on disk with small segments: two buckets of two partitions each, and {@value
+ * #EVENTS} events of 10,000 bytes in seven streams.
  */
 record SmallStoreFixture(Path directory) {
     static final int EVENTS = 60;
@@ -55,8 +56,9 @@ record SmallStoreFixture(Path directory) {
     }
 
     /**
- * Writes expiry tombstones for the oldest events of stream-1, for stream-2 and its snapshot, and for all other streams but stream-3. Two transactions mix expired and live events.
- */
+     * Writes expiry tombstones for the oldest events of stream-1, for stream-2 and its snapshot,
+     * and for all other streams but stream-3. Two transactions mix expired and live events.
+     */
     void expire() throws IOException {
         try (EventStore store = open()) {
             PartitionKey deletedStreamKey = store.partitionKeyOf(StreamId.of("stream-2"));

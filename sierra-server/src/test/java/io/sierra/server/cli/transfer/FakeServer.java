@@ -24,7 +24,9 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * An in-memory server for import and export tests. It supports HELLO, EAPPEND with deduplication and expected versions, ESVER, EPSEQ, ESCAN and EPSCAN, and can reject appends and drop connections.
+ * An in-memory server for import and export tests. It supports HELLO, EAPPEND with deduplication
+ * and expected versions, ESVER, EPSEQ, ESCAN and EPSCAN, and can reject appends and drop
+ * connections.
  */
 final class FakeServer implements AutoCloseable {
     private static final Partitioning PARTITIONING = new Partitioning(8, 2);

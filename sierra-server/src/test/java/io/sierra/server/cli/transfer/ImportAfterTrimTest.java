@@ -100,7 +100,8 @@ final class ImportAfterTrimTest {
     /** The snapshot covers events a to c. After trimming 3, it precedes all remaining events. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void trimmedStreamWithSnapshots_requiresRenumber_andKeepsItsState(int trimmed) throws IOException {
+    void trimmedStreamWithSnapshots_requiresRenumber_andKeepsItsState(int trimmed)
+            throws IOException {
         appendToSource("a");
         source.snapshot("s", ++clock);
         appendToSource("b", "c");

@@ -80,7 +80,8 @@ final class ImportExportTest {
 
         assertThat(importFile(file).out()).contains("3 new");
         assertThat(importFile(file).out()).contains("0 new, 3 already there");
-        assertThat(server.events().stream().map(FakeServer.StoredEvent::id)).doesNotHaveDuplicates();
+        assertThat(server.events().stream().map(FakeServer.StoredEvent::id))
+                .doesNotHaveDuplicates();
     }
 
     @Test

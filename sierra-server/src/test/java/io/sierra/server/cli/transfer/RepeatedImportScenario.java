@@ -16,7 +16,9 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * A simulation that imports new, growing, interrupted and repeated files into streams that an application appends to and trims. Each line must be appended exactly once, unless the import is rejected.
+ * A simulation that imports new, growing, interrupted and repeated files into streams that an
+ * application appends to and trims. Each line must be appended exactly once, unless the import is
+ * rejected.
  */
 final class RepeatedImportScenario {
     private static final List<String> STREAMS = List.of("a", "b", "c");

@@ -87,7 +87,8 @@ final class ServerOptionsTest {
         assertThat(runSuccessfully("import", file.toString())).contains("3 new");
         runSuccessfully("export", "-o", home.resolve("out.jsonl").toString());
         assertThat(home.resolve("out.jsonl")).content().hasLineCount(3);
-        assertThat(runSuccessfully("backup", home.resolve("target").toString())).contains(": 3 events in");
+        assertThat(runSuccessfully("backup", home.resolve("target").toString()))
+                .contains(": 3 events in");
         assertThat(runSuccessfully("cluster", "status")).contains("is not part of a cluster");
     }
 

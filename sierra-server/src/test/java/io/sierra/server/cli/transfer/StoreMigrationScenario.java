@@ -14,7 +14,9 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * A simulation that migrates streams with snapshots, trims, deletions and erasures to another store, uses them there and repeats the import. The source is the model: events and states must be the same in the target.
+ * A simulation that migrates streams with snapshots, trims, deletions and erasures to another
+ * store, uses them there and repeats the import. The source is the model: events and states must be
+ * the same in the target.
  */
 final class StoreMigrationScenario {
     private static final List<String> STREAMS = List.of("a", "b", "c");

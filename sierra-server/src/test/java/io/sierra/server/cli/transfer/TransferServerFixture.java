@@ -21,7 +21,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test fixture: a real server with small segments, and helpers that act as its application. The state of a stream is the concatenation of its payloads.
+ * A test fixture: a real server with small segments, and helpers that act as its application. The
+ * state of a stream is the concatenation of its payloads.
  */
 final class TransferServerFixture implements AutoCloseable {
     /** The time of the first event in a test. */
@@ -35,9 +36,10 @@ final class TransferServerFixture implements AutoCloseable {
     private final RespClient client;
 
     /**
- * Starts a server.
- * @param compacts true to compact immediately, false to keep expired events for an hour
- */
+     * Starts a server.
+     *
+     * @param compacts true to compact immediately, false to keep expired events for an hour
+     */
     TransferServerFixture(Path directory, boolean compacts) throws IOException {
         this.directory = Files.createDirectories(directory);
         StoreOptions options =

@@ -28,13 +28,16 @@ public final class TransferSimulation {
         try {
             SplittableRandom random = new SplittableRandom(seed);
             boolean compacts = random.nextInt(4) > 0;
-            try (TransferServerFixture target = new TransferServerFixture(directory.resolve("target"), compacts)) {
+            try (TransferServerFixture target =
+                    new TransferServerFixture(directory.resolve("target"), compacts)) {
                 if (seed % 2 == 0) {
                     new RepeatedImportScenario(random, trace, directory, target, compacts).run();
                 } else {
                     try (TransferServerFixture source =
                             new TransferServerFixture(directory.resolve("source"), compacts)) {
-                        new StoreMigrationScenario(random, trace, directory, source, target, compacts).run();
+                        new StoreMigrationScenario(
+                                        random, trace, directory, source, target, compacts)
+                                .run();
                     }
                 }
             }
