@@ -127,7 +127,7 @@ final class LineSelector {
             warn.accept(
                     file.location()
                             + " was already imported by an older release or from standard input, so"
-                            + " the import reuses those event IDs; if this is a different file,"
+                            + " the import reuses those event ids; if this is a different file,"
                             + " specify --source WORD");
             return new EventIdGenerator("", keyRule);
         }
