@@ -24,31 +24,31 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks one bucket, segment by segment: every frame, the logs of its partitions, and the indexes
- * against the frames. The index of one segment at a time is made for that.
+ * Checks one bucket: every frame, the logs of its partitions, and the indexes against the frames.
+ * For the comparison it builds a temporary index of one segment at a time.
  */
 final class BucketCheck implements LogWalk.Listener {
     private final StoreFiles files;
     private final int bucketId;
     private final CheckListener listener;
-    private final LogCheck logs;
-    private final GoneEvents gone;
+    private final LogFindingCollector logs;
+    private final ExpiryTracker gone;
     private LogWalk walk;
-    private final Set<Integer> outOfService = new HashSet<>();
+    private final Set<Integer> offline = new HashSet<>();
 
-    /** Partitions with accepted losses, among which orders may be. */
+    /** Partitions with accepted losses, which may have included tombstones. */
     private final Set<Integer> withLosses = new HashSet<>();
 
     private int lastSegment;
 
-    /** Whether nothing is lost in the segment that is being read. */
-    private boolean isWhole;
+    /** True if the current segment has lost no entries. */
+    private boolean isIntact;
 
-    /** Offset of its first damaged frame, or -1. */
-    private long firstDamage;
+    /** The offset of the current segment's first corrupt frame, or -1. */
+    private long firstCorruptOffset;
 
-    /** Contents of the segment that is being read; null without indexes to compare. */
-    private @Nullable SegmentContents contents;
+    /** The expected index of the current segment, or null if indexes are not compared. */
+    private @Nullable ExpectedIndexBuilder contents;
 
     private final @Nullable IndexComparison indexes;
     private final boolean running;
@@ -58,11 +58,11 @@ final class BucketCheck implements LogWalk.Listener {
     private long bytes;
 
     /**
-     * A check of a bucket.
+     * Creates a check.
      *
-     * @param indexes compares the indexes; null to verify only their checksums and to read of the
-     *     open segment only what a start does not
-     * @param running whether a server has the store
+     * @param indexes null for a scrub, which verifies only the checksums of indexes and skips the
+     *     part of the open segment that startup reads
+     * @param running whether a server has the store open
      */
     BucketCheck(
             StoreFiles files,
@@ -73,10 +73,10 @@ final class BucketCheck implements LogWalk.Listener {
         this.files = files;
         this.bucketId = bucketId;
         this.indexes = indexes;
-        this.gone = indexes == null ? new GoneEvents() : indexes.gone();
+        this.gone = indexes == null ? new ExpiryTracker() : indexes.gone();
         this.running = running;
         this.listener = listener;
-        this.logs = new LogCheck(files, bucketId);
+        this.logs = new LogFindingCollector(files, bucketId);
         this.walk = new LogWalk(files.partitionIds(bucketId), this);
     }
 
@@ -86,39 +86,39 @@ final class BucketCheck implements LogWalk.Listener {
         lastSegment = list.size() - 1;
         for (SegmentFile segment : list) {
             int number = segment.id().segmentNumber();
-            if (!segment.isLeftOut()) {
+            if (!segment.isUnexamined()) {
                 check(segment);
             } else if (canBeginAt(list.get(number + 1))) {
-                leaveOut(segment);
+                skipArchived(segment);
             } else {
-                check(files.segments(bucketId).get(number)); // only it tells where the logs stand
+                check(files.segments(bucketId).get(number)); // needed for the log positions
             }
         }
         long streams = 0;
         if (indexes != null) {
             streams = indexes.end(logs);
-            reportUnordered(list.size());
+            reportExpiryWithoutTombstone(list.size());
         } else {
             verifyRuns();
         }
         logs.end().forEach(listener::found);
-        files.damageNotes(bucketId).forEach(this::tellNote);
+        files.damageNotes(bucketId).forEach(this::reportOfflinePartition);
         return counts(streams);
     }
 
     CheckCounts run(int segmentNumber) throws IOException {
         List<SegmentFile> list = files.segmentsToScrub(bucketId);
-        if (list.get(segmentNumber).isLeftOut()) {
-            list = files.segments(bucketId); // a read has met damage in the archive
+        if (list.get(segmentNumber).isUnexamined()) {
+            list = files.segments(bucketId); // a read found corruption in cold storage
         }
         SegmentFile segment = list.get(segmentNumber);
-        SegmentFile wanted =
+        SegmentFile toCheck =
                 segment.kind() == SegmentFile.Kind.OPEN
                         ? files.beforeLastBookmark(segment)
                         : segment;
-        if (wanted != null && wanted.hasFrames() && files.checkpoint(segment.id()).isPresent()) {
+        if (toCheck != null && toCheck.hasFrames() && files.checkpoint(segment.id()).isPresent()) {
 
-            checkFrames(wanted);
+            checkFrames(toCheck);
             if (segment.hasSuccessor()) {
                 checkBeginning(list.get(segmentNumber + 1));
             }
@@ -133,16 +133,16 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     /**
-     * Reports gone frames that no order accounts for. A replica may get them before their order,
-     * and a server may have given one in a segment that was not read.
+     * Reports GONE frames that no tombstone accounts for. Skipped on replicas, which may receive
+     * such frames before the tombstone, and if a running server has added segments since the scan.
      */
-    private void reportUnordered(int segmentsRead) throws IOException {
-        if (gone.withoutOrder().isEmpty()
+    private void reportExpiryWithoutTombstone(int segmentsRead) throws IOException {
+        if (gone.uncoveredGoneFrames().isEmpty()
                 || files.meta().features().contains(Features.REPLICAS)
                 || (running && files.segments(bucketId).size() > segmentsRead)) {
             return;
         }
-        gone.withoutOrder()
+        gone.uncoveredGoneFrames()
                 .forEach((partitionId, location) -> {
                     if (walk.isWhole(partitionId) && !withLosses.contains(partitionId)) {
                         logs.onProblem(
@@ -153,11 +153,11 @@ final class BucketCheck implements LogWalk.Listener {
                 });
     }
 
-    /** A note is a finding of its own if the damage that it tells of has not been met. */
-    private void tellNote(int partitionId, String damage) {
+    /** Reports an offline partition: as a finding unless the check has seen its corruption. */
+    private void reportOfflinePartition(int partitionId, String damage) {
         String file = files.describe(SegmentId.bucketDirectory(bucketId) + "/damage.json");
         String text = "%s: partition %d is offline: %s".formatted(file, partitionId, damage);
-        if (outOfService.contains(partitionId)
+        if (offline.contains(partitionId)
                 || (files.partitionIds(bucketId).contains(partitionId)
                         && !walk.isWhole(partitionId))) {
             listener.noted(text);
@@ -171,9 +171,9 @@ final class BucketCheck implements LogWalk.Listener {
         switch (segment.kind()) {
             case SEALED -> checkFrames(segment);
             case OPEN -> {
-                SegmentFile wanted = indexes == null ? files.beforeLastBookmark(segment) : segment;
-                if (wanted != null) {
-                    checkFrames(wanted);
+                SegmentFile toCheck = indexes == null ? files.beforeLastBookmark(segment) : segment;
+                if (toCheck != null) {
+                    checkFrames(toCheck);
                 } else {
                     checkBeginning(segment);
                 }
@@ -192,17 +192,15 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     private boolean canBeginAt(SegmentFile segment) throws IOException {
-        return segment.isLeftOut()
+        return segment.isUnexamined()
                 || (segment.hasFrames()
                         && files.headerDamage(segment.id()) == null
                         && files.checkpoint(segment.id()).isPresent());
     }
 
-    /** Has the logs begin anew, at the checkpoint of the next segment that is read. */
-    private void leaveOut(SegmentFile segment) throws IOException {
-        files.partitionIds(bucketId).stream()
-                .filter(id -> !walk.isWhole(id))
-                .forEach(outOfService::add);
+    /** Skips a segment in cold storage; the log walk restarts at the next checkpoint read. */
+    private void skipArchived(SegmentFile segment) throws IOException {
+        files.partitionIds(bucketId).stream().filter(id -> !walk.isWhole(id)).forEach(offline::add);
         walk = new LogWalk(files.partitionIds(bucketId), this);
         verifyIndex(segment);
     }
@@ -223,10 +221,10 @@ final class BucketCheck implements LogWalk.Listener {
             walk.noteDamage(header);
         }
         if (indexes != null) {
-            contents = new SegmentContents(indexes.begin(id.segmentNumber()));
+            contents = new ExpectedIndexBuilder(indexes.begin(id.segmentNumber()));
         }
-        isWhole = true;
-        firstDamage = -1;
+        isIntact = true;
+        firstCorruptOffset = -1;
         long dataEnd;
         try (FrameWalk all = files.walk(segment, indexes == null, this::onRead)) {
             walk.read(all);
@@ -237,8 +235,8 @@ final class BucketCheck implements LogWalk.Listener {
                                 .formatted(all.frame().file(), dataEnd));
             }
         }
-        if (firstDamage >= 0) {
-            listener.metDamage(id, firstDamage);
+        if (firstCorruptOffset >= 0) {
+            listener.metDamage(id, firstCorruptOffset);
         }
         walk.endSegment(
                 segment.hasSuccessor()
@@ -254,18 +252,18 @@ final class BucketCheck implements LogWalk.Listener {
             return;
         }
         events += contents.events();
-        contents.report(indexes);
+        contents.reportDuplicates(indexes);
         if (contents.lostEvents() > 0) {
             indexes.noteLost(segment.id().segmentNumber(), contents.lostEvents());
         }
         if (segment.kind() == SegmentFile.Kind.SEALED) {
-            indexes.compare(contents.index(), dataEnd, isWhole && contents.fits());
+            indexes.compare(contents.index(), dataEnd, isIntact && contents.fits());
         } else {
             indexes.addOpen(contents.index());
         }
     }
 
-    /** Reads a segment's checkpoint, which tells the last entries before it. */
+    /** Reads only a segment's checkpoint, which records the last entries before the segment. */
     private void checkBeginning(SegmentFile segment) throws IOException {
         if (!segment.hasFrames()) {
             return;
@@ -302,7 +300,7 @@ final class BucketCheck implements LogWalk.Listener {
                                     .formatted(frame.file(), frame.fileOffset(), frame.kind())));
         }
         if (frame.kind().isLogEntry()) {
-            isWhole &= isOfBucket(frame, frame.partitionId());
+            isIntact &= belongsToBucket(frame, frame.partitionId());
         }
         gone.onFrame(frame);
         if (frame.kind() == FrameKind.LOST) {
@@ -317,10 +315,10 @@ final class BucketCheck implements LogWalk.Listener {
 
     private void onPosition(FrameReader checkpoint, Checkpoint.Position position) {
         int id = position.partitionId();
-        // A check of one segment knows the marks that it begins with.
-        if (isOfBucket(checkpoint, id)
+        // Offline flags in the first segment read are taken as given.
+        if (belongsToBucket(checkpoint, id)
                 && position.damaged()
-                && outOfService.add(id)
+                && offline.add(id)
                 && segments > 0
                 && walk.isWhole(id)) {
             logs.onProblem(
@@ -330,16 +328,16 @@ final class BucketCheck implements LogWalk.Listener {
         }
     }
 
-    private boolean isOfBucket(FrameReader frame, int partitionId) {
-        boolean isOfBucket =
+    private boolean belongsToBucket(FrameReader frame, int partitionId) {
+        boolean belongsToBucket =
                 partitionId >= 0
                         && partitionId < files.meta().partitionCount()
                         && partitionId % files.meta().bucketCount() == bucketId;
-        if (!isOfBucket) {
+        if (!belongsToBucket) {
             logs.onProblem(
                     frame, "partition %d does not belong to this bucket".formatted(partitionId));
         }
-        return isOfBucket;
+        return belongsToBucket;
     }
 
     @Override
@@ -355,17 +353,17 @@ final class BucketCheck implements LogWalk.Listener {
     @Override
     public void onDamage(DamagedRange damage) {
         logs.onDamage(damage);
-        isWhole = false;
-        if (firstDamage < 0 && damage.start() > 0) {
-            firstDamage = damage.start();
+        isIntact = false;
+        if (firstCorruptOffset < 0 && damage.start() > 0) {
+            firstCorruptOffset = damage.start();
         }
     }
 
     @Override
     public void onGap(Gap gap) {
         logs.onGap(gap);
-        // A gap at a checkpoint is a loss of the segment before.
-        isWhole &= FrameLocation.fileOffset(gap.location()) == SegmentHeader.LENGTH_BYTES;
+        // A gap at a checkpoint means a loss in the previous segment.
+        isIntact &= FrameLocation.fileOffset(gap.location()) == SegmentHeader.LENGTH_BYTES;
     }
 
     private void verifyIndex(SegmentFile segment) throws IOException {
@@ -381,7 +379,7 @@ final class BucketCheck implements LogWalk.Listener {
 
     private void verify(IndexCheck.Run run) throws IOException {
         for (IndexCheck.Problem problem : indexCheck().verifyChecksums(run, this::onRead)) {
-            // Not made yet, or merged and deleted.
+            // A missing index is not written yet, or was merged and deleted.
             if (!problem.missing()) {
                 listener.found(IndexComparison.findingOf(files, problem));
                 listener.badIndex(bucketId, run.firstSegment(), run.lastSegment());

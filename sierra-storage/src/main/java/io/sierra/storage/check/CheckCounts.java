@@ -1,11 +1,11 @@
 package io.sierra.storage.check;
 
 /**
- * Counts of a check.
+ * The totals of a store check.
  *
- * @param streams by partition: the same name in two partitions is two streams
- * @param bytes of files that were read
- * @param gone events that have expired; they are not among the others
+ * @param streams counted per partition, so the same name in two partitions counts twice
+ * @param bytes the number of bytes read
+ * @param gone the number of expired events, which {@code events} excludes
  */
 public record CheckCounts(
         long buckets,
@@ -17,13 +17,12 @@ public record CheckCounts(
         long gone) {
     public static final CheckCounts NONE = new CheckCounts(0, 0, 0, 0, 0, 0);
 
-    /** Counts without expired events. */
+    /** Creates totals without expired events. */
     public CheckCounts(
             long buckets, long segments, long frames, long events, long streams, long bytes) {
         this(buckets, segments, frames, events, streams, bytes, /* gone= */ 0);
     }
 
-    /** Both together. */
     public CheckCounts plus(CheckCounts other) {
         return new CheckCounts(
                 buckets + other.buckets,

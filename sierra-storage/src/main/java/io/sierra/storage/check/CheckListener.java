@@ -2,29 +2,23 @@ package io.sierra.storage.check;
 
 import io.sierra.storage.segment.SegmentId;
 
-/** Listener to a check, called by several threads. */
+/** Receives the progress and findings of a store check, from several threads. */
 public interface CheckListener {
-    /** Tells how many more bytes were read. May wait, to slow the check down. */
+    /** Reports that more bytes were read. May block to throttle the check. */
     void read(long lengthBytes);
 
-    /** Tells that something is not as it should be. */
+    /** Reports corruption or another inconsistency. */
     void found(Finding finding);
 
     /**
-     * Tells that frames of a segment do not verify. The losses are told when the whole bucket has
-     * been read, which may take hours.
-     *
-     * @param fileOffset where the first damage begins
+     * Gives early notice of a segment's first corrupt offset. The findings with the losses follow
+     * when the whole bucket has been read, which may take hours.
      */
     default void metDamage(SegmentId segment, long fileOffset) {}
 
-    /**
-     * Tells that the index of these segments is bad. A finding tells it too.
-     *
-     * @param lastSegment inclusive
-     */
+    /** Reports a corrupt index for an inclusive range of segments, in addition to its finding. */
     default void badIndex(int bucketId, int firstSegment, int lastSegment) {}
 
-    /** Tells something that is no damage and worth knowing. */
+    /** Reports an observation that is not corruption. */
     void noted(String note);
 }

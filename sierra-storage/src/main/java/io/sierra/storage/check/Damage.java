@@ -4,22 +4,20 @@ import io.sierra.storage.segment.DamagedRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes of a segment that are not what was written.
+ * A corrupt byte range of a segment.
  *
- * @param start file offset at which a frame should begin
- * @param end exclusive: of the next valid frame, or of the segment's data
- * @param problem file, offset, expected and actual, for people
- * @param header what the frame's header tells, if that can be trusted
+ * @param start the file offset at which a frame should begin
+ * @param end the offset of the next valid frame, or the end of the segment's data
+ * @param problem a message with the file, the offset, and the expected and actual value
+ * @param header the contents of the frame's header, or null if it cannot be trusted
  */
 public record Damage(long start, long end, String problem, @Nullable LostFrame header) {
 
     /**
-     * A frame whose body is damaged, by its header.
+     * The header of a frame whose body is corrupt.
      *
-     * @param partitionId of the log entry
-     * @param lastLogIndex of that entry, or of the last one that a lost frame stands for
-     * @param firstSequence of its first event
-     * @param endSequence exclusive end of its sequences
+     * @param lastLogIndex the entry's log index, or the last index that a LOST frame stands for
+     * @param endSequence the sequence after the frame's last event
      */
     public record LostFrame(
             int partitionId, long lastLogIndex, long firstSequence, long endSequence) {}

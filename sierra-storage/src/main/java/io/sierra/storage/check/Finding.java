@@ -4,14 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Something in a store that is not as it should be.
+ * Corruption or another inconsistency that a store check found.
  *
- * @param file for people
- * @param fileOffset where it begins
- * @param problem what is wrong: names file, offset, expected and actual where there are such
- * @param losses acknowledged events that cannot be read because of it, as far as can be told
- * @param versions of streams among these, as later events tell; only of the first streams
- * @param moreStreams number of further streams that have lost versions by it
+ * @param file the file's name, for messages
+ * @param problem a message with the file, the offset, and any expected and actual value
+ * @param losses the acknowledged events that are unreadable as a result, as far as known
+ * @param versions the lost versions of the first few streams, inferred from later events
+ * @param moreStreams the number of further streams that have lost versions
  */
 public record Finding(
         Kind kind,
@@ -21,17 +20,17 @@ public record Finding(
         List<Loss> losses,
         List<LostVersions> versions,
         long moreStreams) {
-    /** Meaning of a finding. */
+    /** The category of a finding. */
     public enum Kind {
-        /** Frames are damaged or missing: acknowledged events may be lost. */
+        /** Frames are corrupt or missing, so acknowledged events may be lost. */
         DATA,
-        /** An index is wrong; it can be made again from the frames. */
+        /** An index is wrong; it can be rebuilt from the frames. */
         INDEX,
-        /** A server has noted that a partition is out of service. */
+        /** A server has marked a partition as offline. */
         NOTE
     }
 
-    /** Events of a partition. */
+    /** A range of lost events in a partition; the end is exclusive. */
     public record Loss(int partitionId, long firstSequence, long endSequence) {
         @Override
         public String toString() {
@@ -50,7 +49,7 @@ public record Finding(
         }
     }
 
-    /** Versions of a stream; the end is exclusive. */
+    /** A range of lost versions of a stream; the end is exclusive. */
     public record LostVersions(
             String streamId, int partitionId, long firstVersion, long endVersion) {
         @Override
@@ -67,12 +66,12 @@ public record Finding(
         versions = List.copyOf(versions);
     }
 
-    /** A finding without lost versions of streams. */
+    /** Creates a finding without lost stream versions. */
     public Finding(Kind kind, String file, long fileOffset, String problem, List<Loss> losses) {
         this(kind, file, fileOffset, problem, losses, List.of(), 0);
     }
 
-    /** Losses, a line each for people. */
+    /** Describes the losses, one per line. */
     public List<String> lostLines() {
         List<String> lines = new ArrayList<>();
         losses.forEach(loss -> lines.add(loss.toString()));

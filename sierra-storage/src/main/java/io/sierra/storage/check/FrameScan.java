@@ -10,15 +10,15 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.function.LongConsumer;
 
-/** The frames of one segment as a {@link FrameWalk} finds them, in steps of three kinds. */
+/** Iterates over the frames and corrupt ranges of one segment, using a {@link FrameWalk}. */
 public final class FrameScan implements AutoCloseable {
     /** Result of {@link #next}. */
     public enum Step {
         /** A valid frame, see {@link #frame}. */
         FRAME,
-        /** Bytes that do not verify, see {@link #damage}. */
+        /** A corrupt range, see {@link #damage}. */
         DAMAGE,
-        /** Nothing more. */
+        /** The end of the segment. */
         END
     }
 
@@ -29,11 +29,11 @@ public final class FrameScan implements AutoCloseable {
     }
 
     /**
-     * Walks over the frames in a copy of a segment, which is closed with the walk.
+     * Scans a copy of a segment, and takes ownership of {@code file}.
      *
-     * @param name of the file, for people
+     * @param name the file name to use in messages
      * @param dataEnd exclusive end of the frames, or {@link SegmentFile#UNKNOWN_END}
-     * @param bytesRead is told how much was read after each read
+     * @param bytesRead called with the byte count after each read
      */
     public static FrameScan of(
             DeviceFile file, SegmentId segment, String name, long dataEnd, LongConsumer bytesRead) {
@@ -46,7 +46,7 @@ public final class FrameScan implements AutoCloseable {
                         : FrameWalk.upTo(search, dataEnd));
     }
 
-    /** See {@link FrameWalk#next}. */
+    /** Advances to the next frame or corrupt range; see {@link FrameWalk#next}. */
     public Step next() throws IOException {
         return !frames.next() ? Step.END : frames.damage() == null ? Step.FRAME : Step.DAMAGE;
     }
@@ -55,7 +55,7 @@ public final class FrameScan implements AutoCloseable {
         return frames.frame();
     }
 
-    /** Damage that the last step found. */
+    /** Returns the corrupt range after {@link #next} has returned {@link Step#DAMAGE}. */
     public Damage damage() {
         DamagedRange damage = frames.damage();
         if (damage == null) {
@@ -74,7 +74,7 @@ public final class FrameScan implements AutoCloseable {
         return frames.hasTornTail();
     }
 
-    /** Name of the file, for people. */
+    /** Returns the file name, for messages. */
     public String file() {
         return frames.frame().file();
     }

@@ -28,12 +28,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the indexes of a bucket with its frames, and then uses them to look across segments: for
- * gaps in the versions of streams, and for ids that occur twice. Segments without a good index get
+ * Compares the indexes of a bucket with its frames, then uses the indexes to find gaps in stream
+ * versions and duplicate event ids across segments. Segments without a valid index get a temporary
  * one in a scratch directory. The heap holds nothing per stream or event.
  */
 final class IndexComparison implements AutoCloseable {
-    /** Limit of reports; more of them would not help. */
     static final int MAX_REPORTED_STREAMS = 1_000;
 
     private final StoreFiles files;
@@ -45,25 +44,25 @@ final class IndexComparison implements AutoCloseable {
     private final long heapBytes;
     private final Sources sources;
     private final Set<StreamKey> reported = new HashSet<>();
-    private final GoneEvents gone = new GoneEvents();
+    private final ExpiryTracker gone = new ExpiryTracker();
     private final RunComparison runs;
 
-    /** Events that are gone, or lost for good, up to and in each segment that has some. */
-    private final NavigableMap<Integer, Long> acceptedEvents = new TreeMap<>();
+    /** The cumulative count of expired or accepted-as-lost events, by segment number. */
+    private final NavigableMap<Integer, Long> explainedEvents = new TreeMap<>();
 
-    /** Index of the segment that was begun last. */
+    /** The temporary index of the current segment. */
     private @Nullable ScannedIndex scanned;
 
-    /** Missing indexes; those of the newest segments may be yet to be written. */
+    /** Missing indexes, not reported yet because the newest ones may still be written. */
     private final List<BadIndex> missing = new ArrayList<>();
 
     private record BadIndex(Problem problem, Run segments) {}
 
     /**
-     * A comparison for one bucket.
+     * Creates a comparison for one bucket.
      *
-     * @param scratch for indexes that are missing, bad, or too large
-     * @param heapBytes for the index of a segment
+     * @param scratch holds the temporary indexes that replace missing, corrupt or oversized ones
+     * @param heapBytes the heap budget for the index of one segment
      */
     IndexComparison(
             StoreFiles files,
@@ -83,8 +82,8 @@ final class IndexComparison implements AutoCloseable {
         this.runs = new RunComparison(files, bucketId, check, sources, gone, running, listener);
     }
 
-    /** Expired events, of which the caller tells it. */
-    GoneEvents gone() {
+    /** Returns the tracker of expired events, which the caller must feed with frames. */
+    ExpiryTracker gone() {
         return gone;
     }
 
@@ -98,7 +97,7 @@ final class IndexComparison implements AutoCloseable {
         return new Finding(Kind.INDEX, file, problem.fileOffset(), text, List.of());
     }
 
-    /** Begins the index of a segment's frames, and ends that of the segment before. */
+    /** Starts the temporary index of a segment, and closes that of the previous segment. */
     ScannedIndex begin(int segment) {
         if (scanned != null) {
             scanned.close();
@@ -108,20 +107,19 @@ final class IndexComparison implements AutoCloseable {
     }
 
     /**
-     * Compares the index of a sealed segment.
+     * Compares a sealed segment's index files with {@code index}, which was built from its frames.
      *
-     * @param index of its frames
-     * @param whole whether nothing of the segment is lost; else only checksums are compared, since
-     *     an index may have been made before or after the loss
+     * @param isIntact false if the segment has lost entries; then only checksums are verified,
+     *     since the index files may date from before or after the loss
      */
-    void compare(ScannedIndex index, long dataEnd, boolean whole) throws IOException {
+    void compare(ScannedIndex index, long dataEnd, boolean isIntact) throws IOException {
         int segment = index.segmentNumber();
         List<Problem> problems =
-                whole
+                isIntact
                         ? check.compareSegment(index, dataEnd)
                         : check.verifyChecksums(new Run(segment, segment), listener::read);
-        boolean isSource = whole && problems.isEmpty() && addFiles(segment);
-        if (whole) {
+        boolean isSource = isIntact && problems.isEmpty() && addFiles(segment);
+        if (isIntact) {
             runs.note(index);
             if (gone.mayHaveSurplusEntries(segment)
                     && !problems.stream().allMatch(Problem::missing)) {
@@ -130,13 +128,13 @@ final class IndexComparison implements AutoCloseable {
         }
         if ((running || !problems.stream().allMatch(Problem::missing))
                 && gone.isRewritten(files, files.segment(bucketId, segment))) {
-            // Its index may be newer than the frames that were read, and lack any of their events.
+            // The index may be newer than the frames that were read, and lack any of their events.
             problems = check.verifyChecksums(new Run(segment, segment), _ -> {});
             noteLost(segment, dataEnd);
         }
         boolean isInRun = runs.covers(segment);
         if (isInRun || problems.stream().noneMatch(Problem::missing)) {
-            reportMissing(); // later ones have been written
+            reportMissing(); // a later index exists, so these are overdue
         }
         for (Problem problem : problems) {
             if (!problem.missing()) {
@@ -145,12 +143,12 @@ final class IndexComparison implements AutoCloseable {
                 missing.add(new BadIndex(problem, new Run(segment, segment)));
             }
         }
-        if (!isSource && !runs.standFor(segment)) {
+        if (!isSource && !runs.useRunFor(segment)) {
             sources.addCopy(scratch.device(), index, dataEnd);
         }
     }
 
-    /** Adds the files of a segment to the sources, unless a server has merged them meanwhile. */
+    /** Adds a segment's index files to the sources; returns false if they were merged meanwhile. */
     private boolean addFiles(int segment) throws IOException {
         try {
             sources.add(files.device(), segment);
@@ -160,12 +158,12 @@ final class IndexComparison implements AutoCloseable {
         }
     }
 
-    /** Reports the missing indexes, but for those that are in parts or were merged since. */
+    /** Reports the missing indexes, unless they exist as partial indexes or were merged since. */
     private void reportMissing() throws IOException {
         String bucketDirectory = SegmentId.bucketDirectory(bucketId);
         for (BadIndex index : missing) {
             int segment = index.segments().firstSegment();
-            // Asked in the order in which a server moves an index.
+            // Check in the order in which a server moves an index, to avoid a race.
             if (!new Bookmarks(files.device(), bucketDirectory, segment).hasParts()
                     && !files.device().exists(index.problem().path())
                     && !runs.covers(segment)) {
@@ -180,32 +178,33 @@ final class IndexComparison implements AutoCloseable {
         listener.badIndex(bucketId, bad.segments().firstSegment(), bad.segments().lastSegment());
     }
 
-    /** Notes events of the newest segment that are gone, or whose loss was accepted. */
+    /** Records events of the current segment that have expired or were accepted as lost. */
     void noteLost(int segment, long events) {
-        acceptedEvents.put(segment, acceptedUpTo(segment) + events);
+        explainedEvents.put(segment, acceptedUpTo(segment) + events);
     }
 
     private long acceptedUpTo(int segment) {
-        Map.Entry<Integer, Long> last = acceptedEvents.floorEntry(segment);
+        Map.Entry<Integer, Long> last = explainedEvents.floorEntry(segment);
         return last == null ? 0 : last.getValue();
     }
 
-    /** Takes the index of the open segment, which has no files. */
+    /** Adds the temporary index of the open segment, which has no index files. */
     void addOpen(ScannedIndex index) {
         sources.add(index);
     }
 
-    /** Reports a version of a stream that a frame repeats. */
-    void reportAgain(StreamKey key, int segment, long fileOffset, long expected, long actual)
+    /** Reports a stream version that a frame duplicates. */
+    void reportDuplicateVersion(
+            StreamKey key, int segment, long fileOffset, long expected, long actual)
             throws IOException {
-        StreamAt stream = streamAt(FrameLocation.pack(segment, fileOffset), key);
+        LocatedStream stream = streamAt(FrameLocation.pack(segment, fileOffset), key);
         if (stream != null) {
             reportVersions(key, stream, expected, actual);
         }
     }
 
-    /** Reports a version of a stream that is repeated, or versions that are missing. */
-    private void reportVersions(StreamKey key, StreamAt stream, long expected, long actual) {
+    /** Reports duplicate or missing versions of a stream. */
+    private void reportVersions(StreamKey key, LocatedStream stream, long expected, long actual) {
         if (reported.size() >= MAX_REPORTED_STREAMS || !reported.add(key)) {
             return;
         }
@@ -232,24 +231,19 @@ final class IndexComparison implements AutoCloseable {
                         List.of()));
     }
 
-    /**
-     * Looks across the segments when all have been compared.
-     *
-     * @param logs is told which versions of streams are missing
-     * @return how many streams there are
-     */
-    long end(LogCheck logs) throws IOException {
-        noteMissing();
+    /** Runs the cross-segment checks after all segments were compared; returns the stream count. */
+    long end(LogFindingCollector logs) throws IOException {
+        noteUnwrittenIndexes();
         runs.compareAll();
-        VersionGaps gaps = new VersionGaps(logs);
+        VersionGapFinder gaps = new VersionGapFinder(logs);
         sources.forEachStream(gaps, listener::read);
         gaps.endStream();
         sources.forEachEqualId(this::checkPair, listener::read);
         return gaps.streams;
     }
 
-    /** Indexes are written oldest first, so those of the newest segments may be yet to come. */
-    private void noteMissing() {
+    /** Indexes are written oldest first, so missing ones at the end are only worth a note. */
+    private void noteUnwrittenIndexes() {
         missing.stream()
                 .map(index -> index.problem().path())
                 .map(path -> path.substring(0, path.lastIndexOf('/')))
@@ -265,16 +259,16 @@ final class IndexComparison implements AutoCloseable {
                                                                 + " startup")));
     }
 
-    /** Versions of each stream, over all segments. */
-    private final class VersionGaps implements Sources.StreamVisitor {
-        private final LogCheck logs;
+    /** Counts the streams and finds gaps in their versions across all segments. */
+    private final class VersionGapFinder implements Sources.StreamVisitor {
+        private final LogFindingCollector logs;
         private long streams;
         private long keyHigh;
         private long keyLow;
         private long next;
         private long lastLocation = FrameLocation.NONE;
 
-        VersionGaps(LogCheck logs) {
+        VersionGapFinder(LogFindingCollector logs) {
             this.logs = logs;
         }
 
@@ -296,7 +290,7 @@ final class IndexComparison implements AutoCloseable {
             lastLocation = piece.location(piece.count() - 1);
         }
 
-        /** Counts the stream so far, unless all of it has expired. */
+        /** Counts the current stream, unless all its events have expired. */
         void endStream() throws IOException {
             if (lastLocation == FrameLocation.NONE) {
                 return;
@@ -319,9 +313,9 @@ final class IndexComparison implements AutoCloseable {
             if ((actual > next && actual - next <= accepted) || reported.contains(key)) {
                 return;
             }
-            StreamAt stream = streamAt(location, key);
+            LocatedStream stream = streamAt(location, key);
             if (stream == null && lastLocation != FrameLocation.NONE) {
-                stream = streamAt(lastLocation, key); // lost versions have only a number
+                stream = streamAt(lastLocation, key); // a LOST frame has no stream id
             }
             if (stream == null) {
                 return;
@@ -335,22 +329,23 @@ final class IndexComparison implements AutoCloseable {
         }
     }
 
-    /** Number of accepted losses of events in the segments of these locations and between. */
+    /** Counts the expired or accepted-as-lost events in the segments between two locations. */
     private long acceptedLosses(long after, long before) {
         int first = after == FrameLocation.NONE ? 0 : FrameLocation.segmentNumber(after);
         int last = FrameLocation.segmentNumber(before);
         return acceptedUpTo(Math.max(first, last)) - acceptedUpTo(Math.min(first, last) - 1);
     }
 
-    /** A frame with an event of a stream. */
-    private record StreamAt(StreamId streamId, int partitionId, String file, long fileOffset) {}
+    /** The id of a stream and the location of a frame with one of its events. */
+    private record LocatedStream(
+            StreamId streamId, int partitionId, String file, long fileOffset) {}
 
-    private @Nullable StreamAt streamAt(long location, StreamKey key) throws IOException {
+    private @Nullable LocatedStream streamAt(long location, StreamKey key) throws IOException {
         return eventsAt(
                         location,
                         event ->
                                 StreamKey.of(event.streamId(), event.partitionId()).equals(key)
-                                        ? new StreamAt(
+                                        ? new LocatedStream(
                                                 event.streamId(),
                                                 event.partitionId(),
                                                 event.file(),
@@ -362,26 +357,26 @@ final class IndexComparison implements AutoCloseable {
     }
 
     private void checkPair(long location, long laterLocation) throws IOException {
-        List<EventAt> events = eventsAt(location);
-        List<EventAt> later = location == laterLocation ? events : eventsAt(laterLocation);
-        for (EventAt event : events) {
-            for (EventAt other : later) {
-                // Compaction frees an id, but a replica, or a segment that came from a backup, may
-                // still have the expired event.
+        List<LocatedEvent> events = eventsAt(location);
+        List<LocatedEvent> later = location == laterLocation ? events : eventsAt(laterLocation);
+        for (LocatedEvent event : events) {
+            for (LocatedEvent other : later) {
+                // Compaction frees an id for reuse, but a replica or a segment restored from a
+                // backup may still have the expired event.
                 boolean mayBeForgotten = gone.mayHaveExpired(event.partitionId(), event.sequence());
-                if (event.isOtherOfSameId(other) && !mayBeForgotten) {
-                    reportTwice(event, other);
+                if (event.isDuplicatedBy(other) && !mayBeForgotten) {
+                    reportDuplicateId(event, other);
                     return;
                 }
             }
         }
     }
 
-    /** An event by its place. */
-    private record EventAt(
+    /** The id and location of an event. */
+    private record LocatedEvent(
             String file, long fileOffset, int partitionId, long sequence, long high, long low) {
-        /** An id may occur once in each partition. */
-        boolean isOtherOfSameId(EventAt other) {
+        /** Returns true if {@code other} is a later event with this id in the same partition. */
+        boolean isDuplicatedBy(LocatedEvent other) {
             return high == other.high
                     && low == other.low
                     && partitionId == other.partitionId
@@ -389,13 +384,13 @@ final class IndexComparison implements AutoCloseable {
         }
     }
 
-    private List<EventAt> eventsAt(long location) throws IOException {
+    private List<LocatedEvent> eventsAt(long location) throws IOException {
         return eventsAt(
                 location,
                 event ->
                         event.isExpired()
                                 ? null
-                                : new EventAt(
+                                : new LocatedEvent(
                                         event.file(),
                                         event.fileOffset(),
                                         event.partitionId(),
@@ -404,27 +399,27 @@ final class IndexComparison implements AutoCloseable {
                                         event.eventIdLeastSignificantBits()));
     }
 
-    /** What a function makes of the events in a frame, but for nulls; nothing if it is damaged. */
+    /** Maps the events of a frame, dropping null results; returns nothing for a corrupt frame. */
     private <T> List<T> eventsAt(long location, Function<FrameReader, @Nullable T> function)
             throws IOException {
         List<T> results = new ArrayList<>();
         try (FrameSearch search =
                 files.lookInto(files.segment(bucketId, FrameLocation.segmentNumber(location)))) {
-            boolean isThere =
+            boolean isValid =
                     search.look(FrameLocation.fileOffset(location)) == FrameReader.Verdict.VALID;
-            while (isThere && search.frame().nextEvent()) {
+            while (isValid && search.frame().nextEvent()) {
                 T result = function.apply(search.frame());
                 if (result != null) {
                     results.add(result);
                 }
             }
         } catch (NoSuchFileException _) {
-            // reported with its segment
+            // The missing segment is reported separately.
         }
         return results;
     }
 
-    private void reportTwice(EventAt event, EventAt other) {
+    private void reportDuplicateId(LocatedEvent event, LocatedEvent other) {
         listener.found(
                 new Finding(
                         Kind.DATA,

@@ -14,15 +14,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * End of a segment's log, and of each partition's log in it.
+ * The end of a segment's log, and the position of each partition at that point.
  *
  * @param fileOffset exclusive end of the valid frames
- * @param positions of partitions that have been written to, by ascending id
- * @param damages that were met on the way there
+ * @param positions the positions of the non-empty partitions, by ascending id
+ * @param damages the corrupt ranges found while scanning to the end
  */
 public record LogEnd(long fileOffset, Collection<Position> positions, List<Damage> damages) {
 
-    /** The end of a log that is known without reading it. */
+    /** Creates an end that is known without reading the segment. */
     public static LogEnd of(long fileOffset, Collection<Position> positions) {
         return new LogEnd(fileOffset, positions, List.of());
     }
@@ -32,13 +32,9 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Damag
         return scan(scan, null);
     }
 
-    /**
-     * The same.
-     *
-     * @param events takes all that are in the logs
-     */
+    /** Like {@link #scan(FrameScan)}, and passes the events in the logs to {@code events}. */
     public static LogEnd scan(FrameScan scan, @Nullable EventSink events) throws IOException {
-        Reader reader = new Reader(events);
+        PositionTracker reader = new PositionTracker(events);
         try (scan) {
             reader.walk.read(scan.frames);
         }
@@ -46,13 +42,13 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Damag
         return reader.endAt(scan.fileOffset());
     }
 
-    /** Follows whichever partitions a segment has. */
-    static final class Reader implements LogWalk.Listener {
+    /** Tracks the log position of every partition that occurs in a segment. */
+    static final class PositionTracker implements LogWalk.Listener {
         final LogWalk walk = new LogWalk(List.of(), this);
         private final @Nullable EventSink events;
         private final List<Damage> damages = new ArrayList<>();
 
-        Reader(@Nullable EventSink events) {
+        PositionTracker(@Nullable EventSink events) {
             this.events = events;
         }
 
@@ -85,7 +81,7 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Damag
                     entry.addTo(events, partitionId);
                 }
             } catch (IllegalArgumentException _) {
-                return; // it does not fit after a damaged place; a start leaves it out too
+                return; // the entry does not fit after corruption; startup skips it too
             }
         }
     }

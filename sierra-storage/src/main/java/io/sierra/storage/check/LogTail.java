@@ -11,54 +11,50 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 
 /**
- * The end of a bucket's log, followed while a server may write there. A look that finds nothing new
- * takes microseconds. For one thread.
+ * Tracks the end of a bucket's log while a server may be appending to it. A poll that finds nothing
+ * new takes microseconds. Not thread-safe.
  */
 public final class LogTail {
 
-    /** Room for a few batches: a look reads only what has come since the last one. */
+    /** Enough for a few batches, since a poll reads only what was added since the last one. */
     private static final int READ_BYTES = 64 << 10;
 
     private final StoreFiles files;
     private SegmentId segment;
     private LogEnd end;
 
-    private LogEnd.Reader reader = new LogEnd.Reader(null);
+    private LogEnd.PositionTracker tracker = new LogEnd.PositionTracker(null);
 
     private LogTail(StoreFiles files, SegmentFile open) throws IOException {
         this.files = files;
         this.segment = open.id();
         try (FrameWalk frames = files.walk(open, _ -> {})) {
-            reader.walk.read(frames);
-            this.end = reader.endAt(frames.fileOffset());
+            tracker.walk.read(frames);
+            this.end = tracker.endAt(frames.fileOffset());
         }
     }
 
-    /**
-     * Reads a bucket's last segment to its end.
-     *
-     * @param open one that is {@link SegmentFile.Kind#OPEN}, or was
-     */
+    /** Reads a bucket's {@linkplain SegmentFile.Kind#OPEN open} segment to its end. */
     public static LogTail of(StoreFiles files, SegmentFile open) throws IOException {
         return new LogTail(files, open);
     }
 
-    /** Whether the log ended in this segment of the bucket at the last look. */
+    /** Returns true if the log ended in this segment at the last poll. */
     public boolean isIn(SegmentId id) {
         return id.equals(segment);
     }
 
-    /** Whether the log had not reached this segment of the bucket by then. */
+    /** Returns true if the log had not reached this segment at the last poll. */
     public boolean isBefore(SegmentId id) {
         return segment.segmentNumber() < id.segmentNumber();
     }
 
-    /** End of the log at the last look. */
+    /** Returns the end of the log at the last poll. */
     public LogEnd end() {
         return end;
     }
 
-    /** Looks once more and reads the new frames; returns whether there are any. */
+    /** Polls for new frames and reads them; returns true if there were any. */
     public boolean follow() throws IOException {
         return followIn(segment, end.fileOffset())
                 || followIn(segment.next(), SegmentHeader.LENGTH_BYTES);
@@ -78,7 +74,7 @@ public final class LogTail {
     }
 
     private boolean followIn(SegmentId id, long from) throws IOException {
-        // Opened each time: one that could not be begun is deleted and made again.
+        // Reopen on each poll: a server deletes and recreates a segment that it failed to start.
         try (DeviceFile file = files.device().openForReading(id.dataFile())) {
             ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES);
             file.read(bytes, from);
@@ -88,7 +84,7 @@ public final class LogTail {
         } catch (NoSuchFileException _) {
             return false;
         }
-        LogEnd.Reader next = isIn(id) ? reader : new LogEnd.Reader(null);
+        LogEnd.PositionTracker next = isIn(id) ? tracker : new LogEnd.PositionTracker(null);
         DeviceFile file = files.device().openForReading(id.dataFile());
         FrameSearch search =
                 new FrameSearch(id, file.name(), new FileWindow(file, _ -> {}, READ_BYTES));
@@ -100,7 +96,7 @@ public final class LogTail {
                 return false;
             }
             segment = id;
-            reader = next;
+            tracker = next;
             end = next.endAt(frames.fileOffset());
             return true;
         }

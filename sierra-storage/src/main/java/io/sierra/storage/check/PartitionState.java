@@ -9,10 +9,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Progress of a walk over a bucket in the log of one partition, across damage too: the walk goes on
- * after an entry that does not fit, once that has been told.
+ * Tracks one partition's log during a walk over a bucket, continuing across corruption.
  *
- * @param <E> part of an entry that is kept until it is confirmed
+ * @param <E> the part of an entry that is kept until the entry is committed
  * @deprecated {@link io.sierra.storage.log.LogWalk} follows all logs of a bucket
  */
 @Deprecated
@@ -21,49 +20,40 @@ public final class PartitionState<E extends LogFollower.Entry> {
     private final Consumer<? super E> confirmed;
     private long lastLocation = FrameLocation.NONE;
 
-    /** Whether a checkpoint has called the partition damaged, and no entry has come since. */
+    /** True if a checkpoint marked the partition as corrupt and no entry has followed since. */
     private boolean damaged;
 
-    /** Nothing of the partition has been seen yet. */
     public PartitionState(int partitionId) {
         this(partitionId, _ -> {});
     }
 
-    /**
-     * Nothing of the partition has been seen yet.
-     *
-     * @param confirmed is given each entry that is confirmed, in their order
-     */
+    /** Creates an empty state that passes each committed entry to {@code confirmed}, in order. */
     public PartitionState(int partitionId, Consumer<? super E> confirmed) {
         this.log = new LogFollower<>(partitionId);
         this.confirmed = confirmed;
     }
 
-    /** {@link FrameLocation} of its last entry, or of the checkpoint that told of it. */
+    /** Returns the {@link FrameLocation} of the last entry, or of the checkpoint that named it. */
     public long lastLocation() {
         return lastLocation;
     }
 
-    /** Whether no entry of it has been seen or told of. */
+    /** Returns true if no entry or checkpoint has advanced the log yet. */
     public boolean isEmpty() {
         return log.lastLogIndex() == 0;
     }
 
-    /** Reason why an entry does not belong to the log, null if it does. */
+    /** Returns why an entry does not continue the log, or null if it does. */
     public @Nullable String misfitOf(FrameReader entry) {
         return log.misfitOf(entry);
     }
 
-    /** Reason why a checkpoint does not fit this log, null if it does. */
+    /** Returns why a checkpoint position does not match the log, or null if it does. */
     public @Nullable String misfitOf(Checkpoint.Position position) {
         return log.misfitOf(position);
     }
 
-    /**
-     * Goes on after an entry, whether it fits or not.
-     *
-     * @param kept part of the entry
-     */
+    /** Advances past an entry, even a misfit, and keeps {@code kept} until it is committed. */
     public void moveBehind(FrameReader entry, E kept, long location) {
         if (log.misfitOf(entry) == null) {
             log.take(kept, entry.digest());
@@ -84,7 +74,7 @@ public final class PartitionState<E extends LogFollower.Entry> {
         lastLocation = location;
     }
 
-    /** End of the log, as a checkpoint tells it. */
+    /** Returns the end of the log as a checkpoint position. */
     public Checkpoint.Position position() {
         return log.position(damaged);
     }

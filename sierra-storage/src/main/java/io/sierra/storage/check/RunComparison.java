@@ -16,40 +16,39 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Compares the runs of a bucket with the frames of their segments, see {@link SegmentDigests}. */
+/** Compares a bucket's runs (merged indexes) with its frames, using {@link SegmentDigests}. */
 final class RunComparison {
-    /** Looks at a run that seems bad: a server may replace its files during one. */
+    /** Attempts to open a run that seems corrupt, as a server may be replacing its files. */
     private static final int ATTEMPTS = 3;
 
     private final StoreFiles files;
     private final int bucketId;
     private final IndexCheck check;
     private final Sources sources;
-    private final GoneEvents gone;
+    private final ExpiryTracker gone;
     private final boolean running;
     private final CheckListener listener;
 
-    /** Digests of the segments of which nothing is lost. */
+    /** The digests of the segments that have lost no entries. */
     private final Map<Integer, Long> digests = new HashMap<>();
 
-    /** Runs that were looked at; empty for those that are bad or not whole. */
+    /** The runs opened so far; empty for a corrupt or incomplete run. */
     private final Map<IndexCheck.Run, Optional<CheckedRun>> seen = new HashMap<>();
 
-    /** Runs that have been reported. */
+    /** The runs that were reported as corrupt. */
     private final Set<IndexCheck.Run> bad = new HashSet<>();
 
     /**
-     * A comparison for one bucket.
+     * Creates a comparison that adds each valid run to {@code sources}.
      *
-     * @param sources get the runs that are good
-     * @param running whether a server has the store, which merges runs and deletes them
+     * @param running whether a server has the store open, and may merge and delete runs
      */
     RunComparison(
             StoreFiles files,
             int bucketId,
             IndexCheck check,
             Sources sources,
-            GoneEvents gone,
+            ExpiryTracker gone,
             boolean running,
             CheckListener listener) {
         this.files = files;
@@ -61,13 +60,13 @@ final class RunComparison {
         this.listener = listener;
     }
 
-    /** Notes the index of a segment's frames, of which none is lost. */
+    /** Records the digest of an intact segment, from the index built from its frames. */
     void note(ScannedIndex index) throws IOException {
         int segment = index.segmentNumber();
         long digest = SegmentDigests.of(index);
         digests.put(segment, digest);
         if (!gone.mayHaveSurplusEntries(segment)) return;
-        for (IndexCheck.Run run : runsOf(segment)) { // which may be stale: no digest tells then
+        for (IndexCheck.Run run : runsOf(segment)) { // digests cannot validate a stale run
             CheckedRun checked = open(run).orElse(null);
             if (checked != null
                     && !checked.has(segment, digest)
@@ -83,13 +82,13 @@ final class RunComparison {
         return gone.isRewritten(files, files.segment(bucketId, segment));
     }
 
-    /** Whether there is a run of a segment, good or bad: the segment needs no files then. */
+    /** Returns true if a run, valid or not, covers the segment, which then needs no index files. */
     boolean covers(int segment) throws IOException {
         return !runsOf(segment).isEmpty();
     }
 
-    /** Lets a run be the source of a segment's entries; false if none has the right ones. */
-    boolean standFor(int segment) throws IOException {
+    /** Uses a matching run as the source of a segment's entries; returns false if there is none. */
+    boolean useRunFor(int segment) throws IOException {
         Long digest = digests.get(segment);
         if (digest == null) return false;
         for (IndexCheck.Run run : runsOf(segment)) {
@@ -102,7 +101,7 @@ final class RunComparison {
         return false;
     }
 
-    /** Reports each run that is bad, when all segments have been noted. */
+    /** Reports every run that differs from the frames. Call after all segments were recorded. */
     void compareAll() throws IOException {
         for (IndexCheck.Run run : check.runs()) {
             CheckedRun checked = open(run).orElse(null);
@@ -121,7 +120,7 @@ final class RunComparison {
         }
     }
 
-    /** Runs of a segment: first those that are mapped, which a server may have deleted since. */
+    /** Returns a segment's runs, first those already mapped, which a server may have deleted. */
     private List<IndexCheck.Run> runsOf(int segment) throws IOException {
         return Stream.concat(seen.keySet().stream(), check.runs().stream())
                 .filter(run -> run.firstSegment() <= segment && segment <= run.lastSegment())
@@ -143,13 +142,13 @@ final class RunComparison {
         for (IndexCheck.Problem problem : problems) {
             if (!problem.missing()) {
                 report(run, problem);
-            } else if (!running) { // its files are made one after the other
+            } else if (!running) { // a run's files are written one by one
                 listener.noted(
                         "the merged index %s has not been written yet; the server writes it at the next startup"
                                 .formatted(files.describe(problem.path())));
             }
         }
-        // A server may be about to finish it.
+        // Do not cache an incomplete run, which a running server may be about to finish.
         if (known.isPresent() || !running || bad.contains(run)) seen.put(run, known);
         return known;
     }

@@ -5,27 +5,28 @@ import io.sierra.storage.segment.SegmentId;
 import java.util.List;
 
 /**
- * The files of one segment, as they were when they were listed.
+ * The files of one segment, as of the time when they were listed.
  *
- * @param dataEnd exclusive end of the frames as the next segment tells; {@link #UNKNOWN_END} if
- *     none can
- * @param lengthBytes of the data file; 0 if there is none
- * @param indexFiles paths of its index files, those that are there
+ * @param dataEnd exclusive end of the frames according to the next segment, or {@link #UNKNOWN_END}
+ * @param lengthBytes the length of the data file, or 0 if it does not exist
+ * @param indexFiles the paths of the existing index files
  */
 public record SegmentFile(
         SegmentId id, Kind kind, long dataEnd, long lengthBytes, List<String> indexFiles) {
-    /** The end has to be found by reading. */
+    /** Means that the end of the frames can only be found by reading the segment. */
     public static final long UNKNOWN_END = FrameWalk.UNKNOWN_END;
 
-    /** Role of a segment in its bucket. */
+    /** The state of a segment in its bucket. */
     public enum Kind {
-        /** It has a successor and never changes. */
+        /** The segment has a successor and takes no more appends. */
         SEALED,
-        /** The last one. */
+        /** The segment is the last one, and takes the appends. */
         OPEN,
-        /** The last one, without a beginning: after a crash, or at the very moment it is made. */
+        /**
+         * The last segment has no header or checkpoint: it is being created, or a crash left it.
+         */
         NOT_BEGUN,
-        /** There is nothing of it, but a later segment or an index proves that it had begun. */
+        /** The segment's data is absent, but a later segment or an index proves that it existed. */
         MISSING
     }
 
@@ -33,27 +34,27 @@ public record SegmentFile(
         indexFiles = List.copyOf(indexFiles);
     }
 
-    /** Most bytes of the data file that there are to read. */
+    /** Returns an upper bound of the bytes to read from the data file. */
     public long dataBytes() {
         return dataEnd == UNKNOWN_END ? lengthBytes : dataEnd;
     }
 
-    /** The same segment with another end. */
+    /** Returns a copy with a different {@code dataEnd}. */
     public SegmentFile endingAt(long end) {
         return new SegmentFile(id, kind, end, lengthBytes, indexFiles);
     }
 
-    /** Whether nobody has looked at its data file, for the archive is not to be read. */
-    boolean isLeftOut() {
+    /** Returns true if the data file was not examined, to avoid reading cold storage. */
+    boolean isUnexamined() {
         return kind == Kind.SEALED && lengthBytes == 0;
     }
 
-    /** Whether there are frames to be read. */
+    /** Returns true if the segment has frames to read. */
     public boolean hasFrames() {
         return kind == Kind.SEALED || kind == Kind.OPEN;
     }
 
-    /** Whether a later segment has begun, so that nothing is appended to this one. */
+    /** Returns true if a later segment exists, so that nothing is appended to this one. */
     public boolean hasSuccessor() {
         return kind == Kind.SEALED || kind == Kind.MISSING;
     }

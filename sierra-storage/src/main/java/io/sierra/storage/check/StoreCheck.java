@@ -11,41 +11,36 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Checks a whole store, several buckets at a time. A server may have it open and go on. */
+/** Verifies or scrubs a whole store, even while a server is writing to it. */
 public final class StoreCheck {
-    /** Heap that the index of one segment may take while it is compared. */
+    /** The heap that each thread may use for the temporary index of one segment. */
     private static final long BYTES_PER_THREAD = 192L << 20;
 
     private final StoreFiles files;
     private final CheckListener listener;
 
-    /** A check that tells what it finds. */
     public StoreCheck(StoreFiles files, CheckListener listener) {
         this.files = files;
         this.listener = listener;
     }
 
-    /** Buckets that this process checks at a time, by its processors and its heap. */
+    /** Returns how many buckets to check concurrently, given the processors and the heap. */
     public static int threads() {
         Runtime runtime = Runtime.getRuntime();
         return Math.clamp(runtime.maxMemory() / BYTES_PER_THREAD, 1, runtime.availableProcessors());
     }
 
-    /** Bytes that {@link #verify} has to read, as far as is known. */
+    /** Estimates the bytes that {@link #verify} will read. */
     public static long bytesToVerify(StoreFiles files) throws IOException {
         return bytesOf(files, /* isVerify= */ true);
     }
 
-    /** Bytes that {@link #scrub()} has to read, as far as is known. */
+    /** Estimates the bytes that {@link #scrub()} will read. */
     public static long bytesToScrub(StoreFiles files) throws IOException {
         return bytesOf(files, /* isVerify= */ false);
     }
 
-    /**
-     * Bytes of the segments and of all indexes.
-     *
-     * @param isVerify false for the scrub, which ends at the last bookmark of an open segment
-     */
+    /** Sums the segment and index sizes. A scrub stops at the open segment's last bookmark. */
     private static long bytesOf(StoreFiles files, boolean isVerify) throws IOException {
         long bytes = 0;
         for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
@@ -58,22 +53,18 @@ public final class StoreCheck {
                 }
                 bytes += files.lengthOf(segment.indexFiles());
             }
-            // A run is checked, and then read again for a look across its segments.
+            // Verify reads a run twice: to check it, and for the cross-segment checks.
             bytes += (isVerify ? 2 : 1) * files.lengthOf(files.runFiles(bucket));
         }
         return bytes;
     }
 
-    /** Checks everything: frames, logs, indexes against frames, versions and ids. */
+    /** Checks all frames, logs and indexes, and the stream versions and event ids. */
     public CheckCounts verify(int threads) throws IOException {
         return verify(threads, ScannedIndex.usualHeapBytes());
     }
 
-    /**
-     * Does the same with a given share of the heap.
-     *
-     * @param heapBytes for each thread's index; the rest goes to the directory for temporary files
-     */
+    /** Like {@link #verify(int)}; each thread's index spills to disk beyond {@code heapBytes}. */
     public CheckCounts verify(int threads, long heapBytes) throws IOException {
         try (Scratch scratch = new Scratch()) {
             return run(
@@ -91,8 +82,8 @@ public final class StoreCheck {
     }
 
     /**
-     * Reads from the disk all that a start does not, one bucket after the other: every frame and
-     * the logs, and the checksums of the indexes. Archived segments are left out, but not their
+     * Scrubs one bucket at a time, reading from disk everything that startup does not: all frames,
+     * the logs and the index checksums. Segments in cold storage are skipped, but not their
      * indexes.
      */
     public CheckCounts scrub() throws IOException {
@@ -103,25 +94,25 @@ public final class StoreCheck {
         return counts;
     }
 
-    /** Does the same for one bucket. */
+    /** Like {@link #scrub()}, for one bucket. */
     public CheckCounts scrub(int bucketId) throws IOException {
         return new BucketCheck(files, bucketId, null, files.holder().isPresent(), listener).run();
     }
 
     /**
-     * Does the same for one segment and its index, as far as the segment itself shows its losses:
-     * nothing is found if its checkpoint is damaged, or after the last bookmark.
+     * Like {@link #scrub()}, for one segment and its index. Finds only losses that the segment
+     * itself shows, and nothing if its checkpoint is corrupt or after the last bookmark.
      */
     public CheckCounts scrub(int bucketId, int segmentNumber) throws IOException {
         return new BucketCheck(files, bucketId, null, files.holder().isPresent(), listener)
                 .run(segmentNumber);
     }
 
-    private interface OneBucket {
+    private interface BucketTask {
         CheckCounts check(int bucketId, boolean running) throws IOException;
     }
 
-    private CheckCounts run(int threads, OneBucket check) throws IOException {
+    private CheckCounts run(int threads, BucketTask check) throws IOException {
         boolean running = files.holder().isPresent();
         CheckCounts counts = CheckCounts.NONE;
         try (ExecutorService executor = Executors.newFixedThreadPool(threads)) {

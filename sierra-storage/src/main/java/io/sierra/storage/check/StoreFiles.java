@@ -35,8 +35,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a store, to be read without opening it: nothing is recovered, nothing is written,
- * and a server may have the store open and go on. May be used from any thread.
+ * Read-only access to the files of a store. It runs no recovery and writes nothing, so a server may
+ * have the store open at the same time. Thread-safe.
  *
  * {@snippet :
  * try (StoreFiles files = StoreFiles.open(directory)) {
@@ -62,7 +62,7 @@ public final class StoreFiles implements AutoCloseable {
     /**
      * Opens a data directory.
      *
-     * @throws IOException if there is no store in it, or one of another format version
+     * @throws IOException if it holds no store, or a store with an unsupported format version
      */
     public static StoreFiles open(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
@@ -71,7 +71,7 @@ public final class StoreFiles implements AutoCloseable {
         return open(FileDevice.open(directory));
     }
 
-    /** Opens the store on a device, and closes the device with it, also if this fails. */
+    /** Opens the store on a device and takes ownership of the device, closing it on failure. */
     public static StoreFiles open(Device device) throws IOException {
         try {
             if (!device.exists(MetaFile.PATH)) {
@@ -88,36 +88,35 @@ public final class StoreFiles implements AutoCloseable {
         }
     }
 
-    /** The store on a device whose {@code meta.json} may be wrong. */
+    /** Wraps a device with the given settings, ignoring its possibly corrupt {@code meta.json}. */
     public static StoreFiles of(Device device, MetaFile meta) {
         return new StoreFiles(device, meta);
     }
 
     /**
-     * Takes the store for this process until {@link #close}, to change something.
+     * Locks the store until {@link #close}, so that it can be modified.
      *
-     * @throws IOException if a server has it; the message names the process
+     * @throws IOException if another process holds the lock; the message names the process
      */
     public void lock() throws IOException {
         device.lock();
     }
 
-    /** Number of the process that has the store open, for people; empty if none has. */
+    /** Returns the id of the process that holds the store's lock, if any. */
     public Optional<String> holder() throws IOException {
         return device.lockHolder();
     }
 
-    /** Settings that the store was created with. */
+    /** Returns the settings that the store was created with. */
     public MetaFile meta() {
         return meta;
     }
 
-    /** Numbers of partitions and buckets. */
     public Partitioning partitioning() {
         return meta.partitioning();
     }
 
-    /** Partitions of a bucket, ascending. */
+    /** Returns the partition ids of a bucket in ascending order. */
     public List<Integer> partitionIds(int bucketId) {
         return IntStream.range(0, meta.partitionCount())
                 .filter(id -> partitioning().bucketOf(id) == bucketId)
@@ -125,28 +124,28 @@ public final class StoreFiles implements AutoCloseable {
                 .toList();
     }
 
-    /** The directory that all paths are relative to. */
+    /** Returns the data directory, to which all paths are relative. */
     public Device device() {
         return device;
     }
 
-    /** Name of a file for people. */
+    /** Returns the full name of a file, for messages. */
     public String describe(String path) {
         return device.describe(path);
     }
 
     /**
-     * Segments of a bucket, one for each number from 0 to the last one, in order. Later ones may
-     * come and the last one may be sealed at any time if a server has the store.
+     * Lists a bucket's segments in order, with one entry for every number from 0 to the last. A
+     * running server may seal the last segment and add more at any time.
      *
      * <p>The last one may be {@link Kind#MISSING}: a segment gets an index only after its successor
-     * has begun, so an index proves that there was one, see {@link IndexFiles#exist}.
+     * is created, so an index proves that the successor existed; see {@link IndexFiles#exist}.
      */
     public List<SegmentFile> segments(int bucketId) throws IOException {
         return segments(bucketId, /* readsArchive= */ true);
     }
 
-    /** The same, but archived segments are {@linkplain SegmentFile#isLeftOut left out}. */
+    /** Like {@link #segments(int)}, but does not examine the segments in cold storage. */
     List<SegmentFile> segmentsToScrub(int bucketId) throws IOException {
         return segments(bucketId, /* readsArchive= */ false);
     }
@@ -155,7 +154,7 @@ public final class StoreFiles implements AutoCloseable {
         SortedSet<Integer> numbers = segmentNumbers(bucketId);
         int count = numbers.isEmpty() ? 0 : numbers.last() + 1;
         if (isIndexed(bucketId, count - 1)) {
-            count++; // not even its directory is left, or it has come since
+            count++; // the successor's directory is lost, or was just created
         }
         List<SegmentFile> segments = new ArrayList<>();
         for (int number = count - 1; number >= 0; number--) {
@@ -169,7 +168,7 @@ public final class StoreFiles implements AutoCloseable {
         return List.copyOf(segments);
     }
 
-    /** A segment of this store, whether it is there or not. */
+    /** Returns the id of a segment of this store, which need not exist. */
     public SegmentId segment(int bucketId, int segmentNumber) {
         return new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(meta.storeId()));
     }
@@ -187,20 +186,22 @@ public final class StoreFiles implements AutoCloseable {
 
     private SegmentFile describeUnlessArchived(SegmentId id, SegmentFile next) throws IOException {
         try {
-            return device.linkTarget(id.dataFile()).isPresent() ? leftOut(id) : describe(id, next);
+            return device.linkTarget(id.dataFile()).isPresent()
+                    ? unexamined(id)
+                    : describe(id, next);
         } catch (UnreachableException _) {
-            return leftOut(id); // only the next one tells its end, and that is in the archive
+            return unexamined(id); // the next segment, which records the end, is unreachable
         }
     }
 
-    private SegmentFile leftOut(SegmentId id) throws IOException {
+    private SegmentFile unexamined(SegmentId id) throws IOException {
         return new SegmentFile(
                 id, Kind.SEALED, SegmentFile.UNKNOWN_END, /* lengthBytes= */ 0, indexFiles(id));
     }
 
     private SegmentFile describe(SegmentId id, @Nullable SegmentFile next) throws IOException {
-        // Asked first: a server makes this file before that index, so one made in between must not
-        // look missing.
+        // Check the index first: a server creates this file before that index, so a file created in
+        // between must not look missing.
         boolean isProven = next == null && isIndexed(id.bucketId(), id.segmentNumber() - 1);
         long length = device.exists(id.dataFile()) ? lengthOf(id.dataFile()) : 0;
         Kind kind;
@@ -227,7 +228,7 @@ public final class StoreFiles implements AutoCloseable {
                 && IndexFiles.exist(device, SegmentId.bucketDirectory(bucketId), segmentNumber);
     }
 
-    /** Decided as in recovery: a crash in a roll-over leaves nothing that could be a frame. */
+    /** Uses recovery's test: a crash during a rollover leaves nothing that could be a frame. */
     private boolean hasBegun(SegmentId id, long length) throws IOException {
         if (length < SegmentHeader.LENGTH_BYTES) {
             return false;
@@ -237,7 +238,7 @@ public final class StoreFiles implements AutoCloseable {
         try (FrameSearch search = new FrameSearch(id, device.openForReading(id.dataFile()))) {
             return search.hasBegun(headEnd) || unreadOffset(id) >= 0 || isOfAnotherStore(id);
         } catch (NoSuchFileException _) {
-            return false; // its maker has just given it up
+            return false; // the server has just abandoned the segment
         }
     }
 
@@ -250,9 +251,9 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /**
-     * The first bytes of a segment.
+     * Reads a segment's header.
      *
-     * @throws CorruptSegmentException if they are not as written, or of another segment
+     * @throws CorruptSegmentException if the header is corrupt or belongs to another segment
      */
     public SegmentHeader header(SegmentId id) throws IOException {
         try (DeviceFile file = device.openForReading(id.dataFile())) {
@@ -260,28 +261,26 @@ public final class StoreFiles implements AutoCloseable {
         }
     }
 
-    /** Positions of a bucket's partitions when a segment began; empty if unreadable. */
+    /** Returns the partition positions at the start of a segment, or empty if unreadable. */
     public Optional<List<Checkpoint.Position>> checkpoint(SegmentId id) throws IOException {
         try (FrameSearch search = lookInto(id)) {
             return Optional.ofNullable(search.checkpoint());
         }
     }
 
-    /** A search for single frames of a segment. */
+    /** Opens a segment for random access to individual frames. */
     public FrameSearch lookInto(SegmentId id) throws IOException {
         DeviceFile file = device.openForReading(id.dataFile());
         return new FrameSearch(
                 id, describe(id.dataFile()), new FileWindow(file, _ -> {}, Device.MAX_BLOCK_BYTES));
     }
 
-    /**
-     * Exclusive end of a segment's frames by the next header, or {@link SegmentFile#UNKNOWN_END}.
-     */
+    /** Returns a segment's data end from the next header, or {@link SegmentFile#UNKNOWN_END}. */
     public long dataEnd(SegmentId id) throws IOException {
         return SegmentEnd.dataEndOf(device, id, meta.storeId());
     }
 
-    /** The damage of a segment's header; null if it is as written, and of this store. */
+    /** Returns the corruption in a segment's header, or null if it is valid for this store. */
     public @Nullable DamagedRange headerDamage(SegmentId id) throws IOException {
         try {
             SegmentHeader.read(device, id, meta.storeId());
@@ -293,7 +292,7 @@ public final class StoreFiles implements AutoCloseable {
         }
     }
 
-    /** Time of the last erasure in a segment; 0 if there was none, or if that is unreadable. */
+    /** Returns the time of a segment's last compaction, or 0 if there was none or it is unknown. */
     public long erasedNanos(SegmentId id) throws IOException {
         try (FrameSearch search = lookInto(id)) {
             return search.checkpoint() == null ? 0 : search.frame().erasedNanos();
@@ -307,7 +306,7 @@ public final class StoreFiles implements AutoCloseable {
                 .toList();
     }
 
-    /** Paths of the files of runs, merged indexes of several segments, of a bucket. */
+    /** Returns the file paths of a bucket's runs, the merged indexes of several segments. */
     public List<String> runFiles(int bucketId) throws IOException {
         String runs = SegmentId.bucketDirectory(bucketId) + "/runs";
         List<String> paths = new ArrayList<>();
@@ -317,20 +316,18 @@ public final class StoreFiles implements AutoCloseable {
         return List.copyOf(paths);
     }
 
-    /** Path of the file that a bucket's next segment will be made of, if there is one now. */
+    /** Returns the path of the file preallocated for a bucket's next segment, if it exists. */
     public Optional<String> spare(int bucketId) throws IOException {
         String path = SegmentId.bucketDirectory(bucketId) + "/spare.evts";
         return device.exists(path) ? Optional.of(path) : Optional.empty();
     }
 
-    /** Reasons why partitions of a bucket are out of service, by its {@code damage.json}. */
+    /** Returns the reason for each offline partition of a bucket, from its {@code damage.json}. */
     public Map<Integer, String> damageNotes(int bucketId) throws IOException {
         return notes(bucketId).damages();
     }
 
-    /**
-     * Offset at which a start stopped in a newest segment, see {@link DamageNotes#unreadOffset}.
-     */
+    /** Returns where startup stopped reading a segment; see {@link DamageNotes#unreadOffset}. */
     public long unreadOffset(SegmentId id) throws IOException {
         return notes(id.bucketId()).unreadOffset(id.segmentNumber());
     }
@@ -339,23 +336,22 @@ public final class StoreFiles implements AutoCloseable {
         return DamageNotes.read(device, bucketId, partitionIds(bucketId));
     }
 
-    /** Length of a file in bytes. */
     public long lengthOf(String path) throws IOException {
         try (DeviceFile file = device.openForReading(path)) {
             return file.size();
         }
     }
 
-    /** Total length of files; those that a server has deleted since the listing count nothing. */
+    /** Returns the total length of the files, ignoring any that no longer exist. */
     public long lengthOf(List<String> paths) throws IOException {
         long length = 0;
         for (String path : paths) {
-            length += lengthIfThere(path);
+            length += lengthOrZero(path);
         }
         return length;
     }
 
-    private long lengthIfThere(String path) throws IOException {
+    private long lengthOrZero(String path) throws IOException {
         try {
             return lengthOf(path);
         } catch (NoSuchFileException _) {
@@ -363,7 +359,7 @@ public final class StoreFiles implements AutoCloseable {
         }
     }
 
-    /** The frames of an open segment that no start reads any more; null if there are none. */
+    /** Returns the part of an open segment that startup no longer reads, or null if none. */
     @Nullable SegmentFile beforeLastBookmark(SegmentFile open) throws IOException {
         long end = provenEnd(open.id());
         return end == 0 ? null : open.endingAt(end);
@@ -374,24 +370,24 @@ public final class StoreFiles implements AutoCloseable {
                 .provenEnd();
     }
 
-    /** Walks over the frames of a segment, from the first on. */
+    /** Scans the frames of a segment from the beginning. */
     public FrameScan scan(SegmentFile segment) throws IOException {
         return scan(segment, false, _ -> {});
     }
 
     /**
-     * Walks over the frames of a segment, from the first on.
+     * Scans the frames of a segment from the beginning.
      *
-     * @param uncached whether to read the disk itself, past the system's cache, if that is possible
-     * @param bytesRead is told how much was read after each read, and may wait
-     * @throws NoSuchFileException if there is no such file any more
+     * @param uncached whether to bypass the page cache, if possible
+     * @param bytesRead called with the byte count after each read; may block to throttle the scan
+     * @throws NoSuchFileException if the file no longer exists
      */
     public FrameScan scan(SegmentFile segment, boolean uncached, LongConsumer bytesRead)
             throws IOException {
         return new FrameScan(walk(segment, uncached, bytesRead));
     }
 
-    /** The same for a {@link io.sierra.storage.log.LogWalk}. */
+    /** Opens the frames of a segment for a {@link io.sierra.storage.log.LogWalk}. */
     public FrameWalk walk(SegmentFile segment, LongConsumer bytesRead) throws IOException {
         return walk(segment, /* uncached= */ false, bytesRead);
     }
@@ -415,7 +411,7 @@ public final class StoreFiles implements AutoCloseable {
         return isNewest ? FrameWalk.ofNewest(search) : FrameWalk.upTo(search, segment.dataEnd());
     }
 
-    /** Releases the lock if this has it. */
+    /** Closes the device, which releases the lock if it is held. */
     @Override
     public void close() throws IOException {
         device.close();

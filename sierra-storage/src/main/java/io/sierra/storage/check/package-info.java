@@ -1,6 +1,6 @@
 /**
- * Reads the files of a store without opening it, whether a server has it open or not, for {@code
- * sierradb verify}, {@code scrub} and {@code repair}.
+ * Checks a store for corruption without opening it, even while a server runs. Start with {@link
+ * io.sierra.storage.check.StoreFiles}, which reads the files, then {@code StoreCheck}.
  */
 @NullMarked
 package io.sierra.storage.check;

@@ -4,16 +4,14 @@ import io.sierra.storage.check.Finding.Loss;
 import java.util.List;
 
 /**
- * Events of a partition that a repair gives up.
+ * Events of a partition that a repair accepts as permanently lost.
  *
- * @param file for people
- * @param fileOffset of the frame that stands for them
- * @param loss their sequences
- * @param isUpperBound whether that is the most that can be lost, and maybe nothing is: no entry
- *     after the damage tells
- * @param versions of streams that are known to be lost, for people
- * @param forgottenVersions lost versions that the frame has no room for; they may be given again
- * @param areVersionsKnown whether these are all of them; others may be given again
+ * @param fileOffset the offset of the LOST frame that stands for the events
+ * @param isUpperBound true if no entry follows the corruption, so that fewer events, or none, may
+ *     actually be lost
+ * @param versions descriptions of the stream versions that are known to be lost
+ * @param forgottenVersions lost versions that do not fit in the frame, and so may be reused
+ * @param areVersionsKnown true if all lost versions are listed; unlisted ones may be reused
  */
 record AcceptedLoss(
         String file,

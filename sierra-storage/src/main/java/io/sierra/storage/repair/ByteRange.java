@@ -3,16 +3,12 @@ package io.sierra.storage.repair;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.segment.DamagedRange;
 
-/**
- * A part of a file.
- *
- * @param end exclusive
- */
+/** A range of file offsets; {@code end} is exclusive. */
 record ByteRange(long start, long end) {
-    /** End of a range that goes on to the end of the frames, which is not known. */
+    /** The end of a range that extends to the unknown end of the segment's frames. */
     static final long UNKNOWN_END = Long.MAX_VALUE;
 
-    /** The bytes that damage has taken; all the rest if no header tells the end. */
+    /** Returns the corrupt range, open-ended if it reaches the unknown end of the segment. */
     static ByteRange of(DamagedRange damage, SegmentFile segment) {
         boolean isToTheEnd =
                 segment.dataEnd() == SegmentFile.UNKNOWN_END

@@ -22,23 +22,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.LongConsumer;
 
-/** Gives a partition whose log is whole its position back in each checkpoint that marks it. */
+/** Restores the position of each intact partition in the checkpoints that mark it as offline. */
 final class CheckpointPatcher implements LogWalk.Listener {
     private final List<Integer> partitionIds;
     private final LogWalk walk;
 
-    /**
-     * Partitions that a checkpoint calls damaged with reason: their logs are not known after it.
-     */
+    /** Partitions that a checkpoint rightly marks as corrupt; their later logs are unknown. */
     private final Set<Integer> marked = new HashSet<>();
 
-    private final Map<SegmentId, Patch> patches = new HashMap<>();
+    private final Map<SegmentId, SegmentPatch> patches = new HashMap<>();
 
-    /**
-     * Walks over a bucket.
-     *
-     * @param view the store with all other patches
-     */
+    /** Scans a bucket in {@code view}, which must already include all other patches. */
     CheckpointPatcher(StoreFiles view, int bucketId, LongConsumer bytesRead) throws IOException {
         partitionIds = view.partitionIds(bucketId);
         walk = new LogWalk(partitionIds, this);
@@ -92,7 +86,8 @@ final class CheckpointPatcher implements LogWalk.Listener {
                             + ")";
             patches.put(
                     frame.segment(),
-                    Patch.of(bytes, frame.fileOffset(), new Patch.Source.Copy(source)));
+                    SegmentPatch.of(
+                            bytes, frame.fileOffset(), new SegmentPatch.Source.Copy(source)));
         }
     }
 
@@ -102,13 +97,13 @@ final class CheckpointPatcher implements LogWalk.Listener {
                 && walk.isWhole(partitionId);
     }
 
-    /** The checkpoints that change. */
-    Map<SegmentId, Patch> patches() {
+    /** Returns the rewritten checkpoints by segment. */
+    Map<SegmentId, SegmentPatch> patches() {
         return patches;
     }
 
-    /** Partitions that have lost nothing. */
-    List<Integer> whole() {
+    /** Returns the partitions that have lost no entries. */
+    List<Integer> intactPartitions() {
         return partitionIds.stream().filter(this::isWhole).toList();
     }
 }

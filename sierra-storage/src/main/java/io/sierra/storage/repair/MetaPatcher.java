@@ -22,12 +22,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Opens a store to be repaired, also one whose {@code meta.json} is damaged or missing: each
- * manifest of its backups has the same fields, and a checksum. They are believed if the existing
- * segments are of the store that they name.
+ * Opens a store for repair even if its {@code meta.json} is corrupt or missing. Every backup
+ * manifest has a checksummed copy of the same fields, which is trusted if the existing segments
+ * belong to the store that it names.
  *
- * <p>A restore that did not end leaves no {@code meta.json} either. It has less than the backup, so
- * a directory without the file has to have every byte of the newest backup's segments.
+ * <p>An interrupted restore also leaves no {@code meta.json}, but lacks data. So a directory
+ * without the file must have every byte of the newest backup's segments.
  */
 public final class MetaPatcher {
     private final Device device;
@@ -41,8 +41,8 @@ public final class MetaPatcher {
     /**
      * Opens a data directory.
      *
-     * @param backups empty to believe what {@code meta.json} says
-     * @throws IOException if there is no store in it, or its settings are not known
+     * @param backups empty to trust {@code meta.json}
+     * @throws IOException if the directory holds no store, or its settings cannot be determined
      */
     public static StoreFiles open(Path directory, Optional<BackupTarget> backups)
             throws IOException {
@@ -52,7 +52,7 @@ public final class MetaPatcher {
         return open(FileDevice.open(directory), backups.get());
     }
 
-    /** Opens the store on a device, and closes the device with it, also if this fails. */
+    /** Opens the store on a device and takes ownership of the device, closing it on failure. */
     public static StoreFiles open(Device device, BackupTarget backups) throws IOException {
         Optional<MetaFile> restored;
         try {
@@ -66,30 +66,35 @@ public final class MetaPatcher {
                 : StoreFiles.open(device);
     }
 
-    /** Whether the file on the disk has to be written again. */
+    /** Returns true if {@code meta.json} on disk must be rewritten. */
     static boolean isNeeded(StoreFiles store) throws IOException {
         return !MetaFile.readIfUndamaged(store.device()).equals(Optional.of(store.meta()));
     }
 
-    /** Contents that the file should have, if they differ. */
+    /** Returns the correct contents of {@code meta.json} if they differ from the file. */
     private Optional<MetaFile> restored() throws IOException {
         List<BackupManifest> manifests = backups.contents().readable();
         if (manifests.isEmpty() || device.list("buckets").isEmpty()) {
             return Optional.empty();
         }
         Optional<MetaFile> found = MetaFile.readIfUndamaged(device);
-        MetaFile told = manifests.getLast().store();
-        if (found.filter(meta -> isAsTold(meta, told)).isPresent() || !areSegmentsOf(told)) {
+        MetaFile inBackup = manifests.getLast().store();
+        if (found.filter(meta -> matchesBackup(meta, inBackup)).isPresent()
+                || !areSegmentsOf(inBackup)) {
             return Optional.empty();
         }
         if (!device.exists(MetaFile.PATH)) {
             requireAllOf(manifests.getLast());
         }
         return Optional.of(
-                hasNewLongId(manifests.getLast()) ? told.withAlso(Features.LONG_IDS) : told);
+                hasNewLongId(manifests.getLast())
+                        ? inBackup.withAlso(Features.LONG_IDS)
+                        : inBackup);
     }
 
-    /** Whether the store has got a long id since a backup; older programs would misread it. */
+    /**
+     * Returns true if a long stream id, which older releases misread, was added since the backup.
+     */
     private boolean hasNewLongId(BackupManifest backup) throws IOException {
         StoreFiles store = StoreFiles.of(device, backup.store());
         for (int bucketId = 0; bucketId < backup.store().bucketCount(); bucketId++) {
@@ -122,15 +127,15 @@ public final class MetaPatcher {
         }
     }
 
-    /** Whether the file says the same, but for features that have come since. */
-    private static boolean isAsTold(MetaFile meta, MetaFile told) {
-        return meta.features().containsAll(told.features())
-                && meta.with(told.features()).equals(told);
+    /** Returns true if the file equals the backup's copy, except for features added since. */
+    private static boolean matchesBackup(MetaFile meta, MetaFile inBackup) {
+        return meta.features().containsAll(inBackup.features())
+                && meta.with(inBackup.features()).equals(inBackup);
     }
 
-    /** Whether headers of segments name this store, and none names another one. */
+    /** Returns true if at least one segment header names this store and none names another. */
     private boolean areSegmentsOf(MetaFile store) throws IOException {
-        boolean isAnyOfIt = false;
+        boolean hasMatch = false;
         for (String bucket : device.list("buckets")) {
             String segments = "buckets/" + bucket + "/segments";
             for (String name : device.list(segments)) {
@@ -143,11 +148,11 @@ public final class MetaPatcher {
                             || header.get().segment().bucketId() >= store.bucketCount()) {
                         return false;
                     }
-                    isAnyOfIt = true;
+                    hasMatch = true;
                 }
             }
         }
-        return isAnyOfIt;
+        return hasMatch;
     }
 
     private Optional<SegmentHeader> headerOf(String path) throws IOException {

@@ -12,14 +12,10 @@ import org.jspecify.annotations.Nullable;
 final class PatchedFile implements DeviceFile {
     private final String name;
     private final @Nullable DeviceFile original;
-    private final List<Patch> patches;
+    private final List<SegmentPatch> patches;
 
-    /**
-     * A file with patches; later ones lie over earlier ones.
-     *
-     * @param original closed with this; null if there is none
-     */
-    PatchedFile(String name, @Nullable DeviceFile original, List<Patch> patches) {
+    /** Later patches override earlier ones. Takes ownership of {@code original}, if not null. */
+    PatchedFile(String name, @Nullable DeviceFile original, List<SegmentPatch> patches) {
         this.name = name;
         this.original = original;
         this.patches = List.copyOf(patches);
@@ -33,7 +29,7 @@ final class PatchedFile implements DeviceFile {
     @Override
     public long size() throws IOException {
         long size = original == null ? 0 : original.size();
-        for (Patch patch : patches) {
+        for (SegmentPatch patch : patches) {
             size = Math.max(size, patch.end());
         }
         return size;
@@ -47,11 +43,11 @@ final class PatchedFile implements DeviceFile {
         return length;
     }
 
-    /** Reads with the first {@code count} patches. */
+    /** Reads with only the first {@code count} patches applied. */
     private void read(ByteBuffer target, long from, int count) throws IOException {
         long to = from + target.remaining();
         for (int i = count - 1; i >= 0; i--) {
-            Patch patch = patches.get(i);
+            SegmentPatch patch = patches.get(i);
             if (patch.overlaps(from, to)) {
                 long start = Math.max(from, patch.start());
                 long end = Math.min(to, patch.end());

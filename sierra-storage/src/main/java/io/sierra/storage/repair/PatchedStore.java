@@ -11,28 +11,28 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** A read-only view of a store with its patches: nothing on the disk is changed. */
+/** A read-only view of a store with patches applied in memory; the disk is not changed. */
 final class PatchedStore implements Device {
     private final Device device;
-    private final Map<String, List<Patch>> patches = new HashMap<>();
+    private final Map<String, List<SegmentPatch>> patches = new HashMap<>();
 
     PatchedStore(Device device) {
         this.device = device;
     }
 
-    /** Lays a patch over a file and all its earlier patches. */
-    void add(String path, Patch patch) {
+    /** Adds a patch on top of the file's earlier patches. */
+    void add(String path, SegmentPatch patch) {
         patches.computeIfAbsent(path, _ -> new ArrayList<>()).add(patch);
     }
 
-    /** Patches of a file, the lowest first. */
-    List<Patch> patchesOf(String path) {
+    /** Returns the patches of a file in the order in which they were added. */
+    List<SegmentPatch> patchesOf(String path) {
         return patches.getOrDefault(path, List.of());
     }
 
     @Override
     public DeviceFile openForReading(String path) throws IOException {
-        List<Patch> patched = patchesOf(path);
+        List<SegmentPatch> patched = patchesOf(path);
         if (patched.isEmpty()) {
             return device.openForReading(path);
         }
@@ -118,7 +118,7 @@ final class PatchedStore implements Device {
         return new UnsupportedOperationException("a plan is there to be read");
     }
 
-    /** Leaves the device open. */
+    /** Leaves the underlying device open. */
     @Override
     public void close() {}
 }

@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.NavigableSet;
 
 /**
- * Actions of a repair, and the damage that it cannot repair.
+ * The actions of a repair, and the corruption that it cannot repair.
  *
- * @param restoresMeta whether {@code meta.json} is written again
- * @param beforehand parts of the next list that have to be in their segments first
- * @param segments segments whose data files are replaced, by bucket and number
- * @param backInService partitions by bucket whose notes of damage are dropped; their logs are whole
- * @param unfinished partitions by bucket whose logs become whole only by the repair of segments
- * @param badIndexes indexes that are made again
- * @param accepted events that are given up
- * @param lost damage that is left when all this is done
- * @param problems of backups, for people
+ * @param restoresMeta whether {@code meta.json} is rewritten
+ * @param beforehand the patches from {@code segments} that must be applied before all others
+ * @param segments the segments whose data files are replaced, ordered by bucket and number
+ * @param backInService by bucket, the offline partitions with intact logs, which come back online
+ * @param unfinished by bucket, the partitions that are intact only once the segments are replaced
+ * @param badIndexes the indexes to rebuild
+ * @param accepted the events that are accepted as lost
+ * @param lost the corruption that remains after the repair
+ * @param problems messages about unusable backups
  */
 public record RepairPlan(
         boolean restoresMeta,
@@ -31,22 +31,18 @@ public record RepairPlan(
         List<String> problems) {
 
     /** A segment whose data file is replaced. */
-    record SegmentRepair(SegmentId id, List<Patch> patches) {
+    record SegmentRepair(SegmentId id, List<SegmentPatch> patches) {
         SegmentRepair {
             patches = List.copyOf(patches);
         }
 
-        /** Whether something is given up in it. */
+        /** Returns true if the patches record an accepted loss. */
         boolean hasAcceptedLoss() {
-            return patches.stream().anyMatch(Patch::isOfAcceptedLoss);
+            return patches.stream().anyMatch(SegmentPatch::isOfAcceptedLoss);
         }
     }
 
-    /**
-     * An index that does not fit the frames.
-     *
-     * @param lastSegment inclusive; more than the first in a run
-     */
+    /** An index that does not match the frames, for an inclusive range of segments. */
     record BadIndex(int bucketId, int firstSegment, int lastSegment) {}
 
     public RepairPlan {
@@ -60,7 +56,7 @@ public record RepairPlan(
         problems = List.copyOf(problems);
     }
 
-    /** Whether there is nothing to be done. */
+    /** Returns true if the plan has no actions. */
     public boolean isEmpty() {
         return !restoresMeta
                 && segments.isEmpty()

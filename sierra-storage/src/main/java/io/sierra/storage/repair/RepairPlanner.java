@@ -26,21 +26,21 @@ import java.util.TreeSet;
 import java.util.function.LongConsumer;
 
 /**
- * Plans a repair, and changes nothing: it lays bytes of backups over the damaged parts of the
- * store, then checks the result as {@code verify} does.
+ * Plans a repair without changing the store: overlays the corrupt ranges with bytes from backups,
+ * then checks the result as {@code verify} does.
  *
  * <pre>
- * found                                       planned
- * meta.json that is damaged or missing        what the manifests of backups say
- * damaged or missing frames, header, segment  the bytes of the newest backup that has them
- * partition out of service by a checkpoint    its place there, if its log is whole up to it
- * partition out of service by a note          the note is dropped, if its log is whole
- * an index that is not what the frames say    made again
- * all else                                    lost; if losses are accepted, frames that say so
+ * problem                                     action
+ * corrupt or missing meta.json                restore it from a backup manifest
+ * corrupt or missing frames, header, segment  copy the bytes from the newest backup with them
+ * partition offline in a checkpoint           restore its position, if its log is intact so far
+ * partition offline in damage.json            remove the entry, if its log is intact
+ * index that differs from the frames          rebuild it
+ * anything else                               report as lost; write LOST frames if accepted
  * </pre>
  */
 public final class RepairPlanner {
-    /** Least number of reads of the store's data before the plan is checked. */
+    /** The minimum number of passes over the store's data before the plan is verified. */
     private static final int PASSES = 2;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -75,7 +75,7 @@ public final class RepairPlanner {
         this.patcher = new SegmentPatcher(store, view, backups, bytesRead, problems::add);
     }
 
-    /** Bytes that {@link #plan} has to read, as far as is known. */
+    /** Estimates the bytes that {@link #plan} will read. */
     public static long plannedBytes(StoreFiles store) throws IOException {
         long data = 0;
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
@@ -87,12 +87,11 @@ public final class RepairPlanner {
     }
 
     /**
-     * Plans the repair of a store that nobody else changes meanwhile.
+     * Plans the repair of a store, which must not change in the meantime.
      *
-     * @param store whose settings {@link MetaPatcher} has found
-     * @param backups that may have the damaged bytes; empty to do without
-     * @param acceptLossAt the time now, to give up what no backup has; empty to leave that as it is
-     * @param bytesRead is told how much was read after each read, by several threads
+     * @param store the store as opened by {@link MetaPatcher}
+     * @param acceptLossAt the current time, to accept data that no backup has as lost; else empty
+     * @param bytesRead called with the byte count after each read, from several threads
      */
     public static RepairPlan plan(
             StoreFiles store,
@@ -107,7 +106,7 @@ public final class RepairPlanner {
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             planBucket(bucketId);
         }
-        new StoreCheck(view, new Listener()).verify(StoreCheck.threads());
+        new StoreCheck(view, new FindingCollector()).verify(StoreCheck.threads());
         return new RepairPlan(
                 MetaPatcher.isNeeded(store),
                 beforehand,
@@ -121,57 +120,57 @@ public final class RepairPlanner {
     }
 
     private void planBucket(int bucketId) throws IOException {
-        NavigableSet<Integer> concerned = new TreeSet<>();
+        NavigableSet<Integer> affected = new TreeSet<>();
         List<SegmentFile> begun = new ArrayList<>(store.segments(bucketId));
         begun.removeIf(segment -> segment.kind() == SegmentFile.Kind.NOT_BEGUN);
         Optional<SegmentId> lostNewest = lostNewest(bucketId, begun);
         if (lostNewest.isPresent()) {
             begun.removeIf(segment -> segment.id().equals(lostNewest.get()));
-            lay(lostNewest.get(), repairNewest(lostNewest.get(), begun), concerned);
+            addPatches(lostNewest.get(), repairNewest(lostNewest.get(), begun), affected);
         }
-        for (SegmentFile segment : begun.reversed()) { // the later one tells where this one ends
-            lay(segment.id(), patcher.patch(withEnd(view, segment)), concerned);
+        for (SegmentFile segment : begun.reversed()) { // each records where the previous one ends
+            addPatches(segment.id(), patcher.patch(withEnd(view, segment)), affected);
         }
         if (acceptedAt.isPresent()) {
-            concerned.addAll(acceptLosses(bucketId, acceptedAt.get()));
+            affected.addAll(acceptLosses(bucketId, acceptedAt.get()));
         }
         CheckpointPatcher checkpoints = new CheckpointPatcher(view, bucketId, bytesRead);
         for (SegmentFile segment : view.segments(bucketId)) {
 
             String path = segment.id().dataFile();
-            Patch checkpoint = checkpoints.patches().get(segment.id());
+            SegmentPatch checkpoint = checkpoints.patches().get(segment.id());
             if (checkpoint != null) {
                 patched.add(path, checkpoint);
             }
             if (!patched.patchesOf(path).isEmpty()) {
                 segments.add(new SegmentRepair(segment.id(), patched.patchesOf(path)));
                 if (segment.hasSuccessor() && store.meta().features().contains(Features.EXPIRED)) {
-                    // A check cannot tell: an index may lack events that a copy brings back.
+                    // The index may lack events that a copy restores, which no check can detect.
                     int number = segment.id().segmentNumber();
                     badIndexes.add(new BadIndex(bucketId, number, number));
                 }
             }
         }
-        NavigableSet<Integer> noted = new TreeSet<>(store.damageNotes(bucketId).keySet());
-        noted.retainAll(checkpoints.whole());
-        if (!noted.isEmpty()) {
-            backInService.put(bucketId, noted);
+        NavigableSet<Integer> offline = new TreeSet<>(store.damageNotes(bucketId).keySet());
+        offline.retainAll(checkpoints.intactPartitions());
+        if (!offline.isEmpty()) {
+            backInService.put(bucketId, offline);
         }
-        concerned.retainAll(checkpoints.whole());
-        if (!concerned.isEmpty()) {
-            unfinished.put(bucketId, concerned);
+        affected.retainAll(checkpoints.intactPartitions());
+        if (!affected.isEmpty()) {
+            unfinished.put(bucketId, affected);
         }
     }
 
-    private void lay(SegmentId segment, List<Patch> patches, Set<Integer> concerned) {
-        for (Patch patch : patches) {
+    private void addPatches(SegmentId segment, List<SegmentPatch> patches, Set<Integer> affected) {
+        for (SegmentPatch patch : patches) {
             patched.add(segment.dataFile(), patch);
-            patch.events().forEach(events -> concerned.add(events.partitionId()));
-            patch.givenUp().forEach(loss -> concerned.add(loss.partitionId()));
+            patch.events().forEach(events -> affected.add(events.partitionId()));
+            patch.givenUp().forEach(loss -> affected.add(loss.partitionId()));
         }
     }
 
-    /** The newest segment if nothing is left of it. A store with backups always had a segment 0. */
+    /** Returns the newest segment if it is entirely lost. A backed-up store had a segment 0. */
     private Optional<SegmentId> lostNewest(int bucketId, List<SegmentFile> begun) {
         if (begun.isEmpty()) {
             return Optional.of(store.segment(bucketId, 0));
@@ -180,8 +179,8 @@ public final class RepairPlanner {
         return last.kind() == SegmentFile.Kind.MISSING ? Optional.of(last.id()) : Optional.empty();
     }
 
-    /** Patches for a lost newest segment after these. */
-    private List<Patch> repairNewest(SegmentId newest, List<SegmentFile> before)
+    /** Returns the patches for a lost newest segment that follows the segments {@code before}. */
+    private List<SegmentPatch> repairNewest(SegmentId newest, List<SegmentFile> before)
             throws IOException {
         long length =
                 store.device().exists(newest.dataFile()) ? store.lengthOf(newest.dataFile()) : 0;
@@ -199,17 +198,16 @@ public final class RepairPlanner {
         return patcher.patchNewest(file, end);
     }
 
-    /** Accepts losses; returns the partitions that lose something. */
+    /** Plans the acceptance of a bucket's losses; returns the affected partitions. */
     private Set<Integer> acceptLosses(int bucketId, Instant now) throws IOException {
-        LossAcceptance acceptance = new LossAcceptance(view, bucketId, bytesRead, problems::add);
-        AcceptedPatches patches =
-                new AcceptedPatches(view, acceptance, now.toEpochMilli() * NANOS_PER_MILLI);
+        LossPlanner lossPlan = new LossPlanner(view, bucketId, bytesRead, problems::add);
+        LossPatchBuilder patches =
+                new LossPatchBuilder(view, lossPlan, now.toEpochMilli() * NANOS_PER_MILLI);
         List<AcceptedLoss> losses = patches.losses(bucketId, bytesRead);
         accepted.addAll(losses);
         if (!patches.beforehand().isEmpty()) {
             beforehand.add(
-                    new SegmentRepair(
-                            acceptance.segments.getLast().file.id(), patches.beforehand()));
+                    new SegmentRepair(lossPlan.segments.getLast().file.id(), patches.beforehand()));
         }
         patches.patches()
                 .forEach((id, list) -> {
@@ -220,13 +218,13 @@ public final class RepairPlanner {
         return partitions;
     }
 
-    /** The segment with its end as the next one tells it, which may have been damaged until now. */
+    /** Returns the segment with its end reread from the next header, which may just be patched. */
     static SegmentFile withEnd(StoreFiles view, SegmentFile segment) throws IOException {
         return segment.hasSuccessor() ? segment.endingAt(view.dataEnd(segment.id())) : segment;
     }
 
-    /** Sorts the findings of a check of the planned store. */
-    private final class Listener implements CheckListener {
+    /** Collects the lost data and corrupt indexes found by verifying the patched store. */
+    private final class FindingCollector implements CheckListener {
         @Override
         public void read(long lengthBytes) {
             bytesRead.accept(lengthBytes);

@@ -10,17 +10,17 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.Finding.Loss;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.repair.Patch.Source.Copy;
-import io.sierra.storage.repair.Patch.Source.Nowhere;
 import io.sierra.storage.repair.RepairPlan.BadIndex;
 import io.sierra.storage.repair.RepairPlan.SegmentRepair;
+import io.sierra.storage.repair.SegmentPatch.Source.Copy;
+import io.sierra.storage.repair.SegmentPatch.Source.Generated;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/** Report of a plan, for people and for programs. */
+/** Formats a repair plan as text or JSON. */
 public final class RepairReport {
     private static final ObjectMapper JSON =
             JsonMapper.builder()
@@ -28,15 +28,15 @@ public final class RepairReport {
                     .enable(SerializationFeature.INDENT_OUTPUT)
                     .build();
 
-    private final List<Replaced> replaced = new ArrayList<>();
+    private final List<ReplacedRange> replaced = new ArrayList<>();
     private final List<String> givenUp = new ArrayList<>();
     private final NavigableSet<Integer> backInService = new TreeSet<>();
     private final List<String> indexes = new ArrayList<>();
     private final RepairPlan plan;
     private final String metaFile;
 
-    /** Bytes of a file that are replaced; {@code end} is exclusive. */
-    private record Replaced(
+    /** A replaced byte range of a file; {@code end} is exclusive. */
+    private record ReplacedRange(
             String file,
             long start,
             long end,
@@ -49,11 +49,11 @@ public final class RepairReport {
         }
     }
 
-    /** Report for programs. */
-    private record Json(
+    /** The contents of {@code report.json}. */
+    private record JsonReport(
             @JsonProperty("format_version") int formatVersion,
             boolean metaRestored,
-            List<Replaced> replaced,
+            List<ReplacedRange> replaced,
             NavigableSet<Integer> backInService,
             List<String> indexes,
             List<String> givenUp,
@@ -66,22 +66,22 @@ public final class RepairReport {
         this.metaFile = store.describe(MetaFile.PATH);
         for (SegmentRepair segment : plan.segments()) {
             String file = store.describe(segment.id().dataFile());
-            for (Patch patch : segment.patches()) {
+            for (SegmentPatch patch : segment.patches()) {
                 switch (patch.source()) {
                     case Copy(String name) ->
                             replaced.add(
-                                    new Replaced(
+                                    new ReplacedRange(
                                             file,
                                             patch.start(),
                                             patch.end(),
                                             name,
                                             patch.events(),
                                             patch.givenUp()));
-                    case Nowhere.GIVEN_UP ->
+                    case Generated.GIVEN_UP ->
                             givenUp.add(
                                     "%s, offsets %d to %d"
                                             .formatted(file, patch.start(), patch.end()));
-                    case Nowhere.MARK, Nowhere.UNKNOWN_END -> {}
+                    case Generated.MARK, Generated.UNKNOWN_END -> {}
                 }
             }
         }
@@ -105,7 +105,7 @@ public final class RepairReport {
         if (plan.restoresMeta()) {
             lines.add("restored: " + metaFile + ", from the newest backup's manifest");
         }
-        for (Replaced bytes : replaced) {
+        for (ReplacedRange bytes : replaced) {
             lines.add("restored: " + bytes);
             bytes.events().forEach(events -> lines.add("  " + events));
             bytes.givenUpBefore()
@@ -164,8 +164,8 @@ public final class RepairReport {
     }
 
     byte[] toJson() {
-        Json json =
-                new Json(
+        JsonReport json =
+                new JsonReport(
                         1,
                         plan.restoresMeta(),
                         replaced,
@@ -178,7 +178,7 @@ public final class RepairReport {
         try {
             return (JSON.writeValueAsString(json) + "\n").getBytes(StandardCharsets.UTF_8);
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException(e); // these types have no other values
+            throw new IllegalStateException(e); // these types always serialize
         }
     }
 }

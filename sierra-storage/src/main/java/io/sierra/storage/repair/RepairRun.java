@@ -37,50 +37,47 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Carries out a plan. It may be killed at any time, and a new plan then goes on with what is left:
+ * Executes a repair plan. It may be killed at any step; a new plan then does the remaining work.
  *
  * <ol>
- *   <li>The report and the files that are replaced are copied to a directory of their own.
- *   <li>{@code meta.json} is written again if it has to be: no server opens the store without it.
- *   <li>Partitions for which segments are replaced are noted as damaged: a server that is started
- *       before the repair is completed has them out of service.
- *   <li>Indexes that do not fit the repaired segments are deleted. A start makes missing ones
- *       again; it would believe one that lacks events. Those of segments in which a loss is
- *       accepted stay until all of these have been written: nothing else may know which versions of
- *       streams are lost.
- *   <li>Each segment is written as a new file there, synced, and given its name, oldest first.
- *       Before that, in the same way, come the parts that the plan wants first.
- *   <li>These notes are dropped, and those of partitions that are whole now.
- *   <li>The indexes are made again.
+ *   <li>Save the report and the files to be replaced in a new directory.
+ *   <li>Rewrite {@code meta.json} if necessary, since no server opens the store without it.
+ *   <li>Mark the affected partitions as offline, in case a server starts before the repair ends.
+ *   <li>Delete the indexes that will not match the repaired segments: startup rebuilds a missing
+ *       index, but would trust one that lacks events. Indexes of segments with accepted losses stay
+ *       until those segments are written, as they may be the only record of the lost versions.
+ *   <li>Write each segment as a new file, sync it and rename it into place, oldest first, after
+ *       doing the same for {@link RepairPlan#beforehand}.
+ *   <li>Clear the offline marks of all partitions that are now intact.
+ *   <li>Rebuild the indexes.
  * </ol>
  */
 public final class RepairRun {
-    private static final DateTimeFormatter NAME =
+    private static final DateTimeFormatter SAVE_DIRECTORY_NAME =
             DateTimeFormatter.ofPattern("'repair-'uuuu-MM-dd'T'HH-mm-ss.SSS'Z'")
                     .withZone(ZoneOffset.UTC);
 
-    /** Number of index files of a segment. */
-    private static final int INDEX_FILES = 3;
+    private static final int INDEX_FILES_PER_SEGMENT = 3;
 
     private final StoreFiles store;
     private final Device device;
     private final RepairPlan plan;
-    private final String side;
+    private final String saveDir;
     private final LongConsumer doneBytes;
     private final SegmentCopier copier;
 
-    private RepairRun(StoreFiles store, RepairPlan plan, String side, LongConsumer doneBytes) {
+    private RepairRun(StoreFiles store, RepairPlan plan, String saveDir, LongConsumer doneBytes) {
         this.store = store;
         this.device = store.device();
         this.plan = plan;
-        this.side = side;
+        this.saveDir = saveDir;
         this.doneBytes = doneBytes;
         this.copier = new SegmentCopier(doneBytes);
     }
 
-    /** Estimate of the bytes that {@link #carryOut} will tell to be done. */
+    /** Estimates the total bytes that {@link #carryOut} will report as done. */
     public static long plannedBytes(StoreFiles store, RepairPlan plan) throws IOException {
-        RepairRun run = new RepairRun(store, plan, /* side= */ "", _ -> {});
+        RepairRun run = new RepairRun(store, plan, /* saveDir= */ "", _ -> {});
         long bytes = run.copiedBytes();
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket :
                 run.segmentsOfBadIndexes().entrySet()) {
@@ -94,52 +91,51 @@ public final class RepairRun {
     /**
      * Repairs a store.
      *
-     * @param store with its lock, unchanged since the plan was made
-     * @param now names the directory
-     * @param doneBytes is told how many bytes were copied, or read for an index, since it was told
-     *     last
-     * @return the directory, relative to the store's, with what was replaced
-     * @throws IOException if there is not enough room, or the disk fails
+     * @param store the locked store, unchanged since the plan was made
+     * @param now the time that names the directory for the replaced files
+     * @param doneBytes called with each further number of bytes copied or read for an index
+     * @return the directory with the replaced files, relative to the data directory
+     * @throws IOException if there is not enough disk space, or the disk fails
      */
     public static String carryOut(
             StoreFiles store, RepairPlan plan, Instant now, LongConsumer doneBytes)
             throws IOException {
         Instant time = now;
-        while (store.device().exists(NAME.format(time))) {
+        while (store.device().exists(SAVE_DIRECTORY_NAME.format(time))) {
             time = time.plusMillis(1);
         }
-        RepairRun run = new RepairRun(store, plan, NAME.format(time), doneBytes);
+        RepairRun run = new RepairRun(store, plan, SAVE_DIRECTORY_NAME.format(time), doneBytes);
         run.carryOut();
-        return run.side;
+        return run.saveDir;
     }
 
     private void carryOut() throws IOException {
-        requireRoom();
-        device.createDirectories(side);
+        requireDiskSpace();
+        device.createDirectories(saveDir);
         RepairReport report = new RepairReport(store, plan);
         AtomicFile.write(
                 device,
-                side + "/report.txt",
+                saveDir + "/report.txt",
                 (String.join("\n", report.lines()) + "\n").getBytes(StandardCharsets.UTF_8));
-        AtomicFile.write(device, side + "/report.json", report.toJson());
+        AtomicFile.write(device, saveDir + "/report.json", report.toJson());
         if (plan.restoresMeta()) {
-            keepMeta();
+            saveMeta();
         }
         for (SegmentRepair segment : plan.segments()) {
-            keep(segment.id().directory(), "data.evts");
+            saveCopy(segment.id().directory(), "data.evts");
             if (segment.hasAcceptedLoss()) {
-                keepIndexes(segment.id().directory());
+                saveIndexes(segment.id().directory());
             }
         }
         for (int bucketId : plan.backInService().keySet()) {
-            keep(SegmentId.bucketDirectory(bucketId), "damage.json");
-            Catalogue.delete(device, bucketId); // it may lack events that can be read again
+            saveCopy(SegmentId.bucketDirectory(bucketId), "damage.json");
+            Catalogue.delete(device, bucketId); // it may lack restored events
         }
         if (plan.restoresMeta()) {
             store.meta().write(device);
         }
         for (int bucketId : plan.unfinished().keySet()) {
-            noteUnfinished(bucketId);
+            markOffline(bucketId);
         }
         Map<Integer, NavigableSet<Integer>> indexes = segmentsOfBadIndexes();
         deleteIndexes(indexes, /* ofAcceptedLosses= */ false);
@@ -150,11 +146,11 @@ public final class RepairRun {
             replace(segment);
         }
         deleteIndexes(indexes, /* ofAcceptedLosses= */ true);
-        deleteParts();
+        deletePartialIndexes();
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
-            dropNotes(bucketId);
+            clearOfflineMarks(bucketId);
         }
-        makeIndexes(indexes);
+        rebuildIndexes(indexes);
     }
 
     private Set<Integer> repairedBuckets() {
@@ -163,17 +159,17 @@ public final class RepairRun {
         return buckets;
     }
 
-    /** Deletes tables that no check compares: they may lack events that can be read again. */
-    private void deleteParts() throws IOException {
+    /** Deletes the partial indexes, which no check compares and which may lack restored events. */
+    private void deletePartialIndexes() throws IOException {
         for (int bucketId : repairedBuckets()) {
             IndexFiles.deleteParts(device, SegmentId.bucketDirectory(bucketId));
         }
     }
 
-    /** Bytes of the segments that are replaced, once written and once kept. */
+    /** Returns twice the size of the replaced segments: one repaired and one saved copy each. */
     private long copiedBytes() throws IOException {
         long bytes = 0;
-        for (SegmentRepair segment : plan.segments()) { // those beforehand are parts of these
+        for (SegmentRepair segment : plan.segments()) { // includes plan.beforehand()
             try (DeviceFile file = open(segment)) {
                 bytes += 2 * file.size();
             }
@@ -185,7 +181,7 @@ public final class RepairRun {
         return device.exists(segment.dataFile()) ? store.lengthOf(segment.dataFile()) : 0;
     }
 
-    private void requireRoom() throws IOException {
+    private void requireDiskSpace() throws IOException {
         long needed = copiedBytes();
         long usable = device.usableBytes();
         if (needed > usable) {
@@ -203,34 +199,34 @@ public final class RepairRun {
                 segment.patches());
     }
 
-    private void keepMeta() throws IOException {
+    private void saveMeta() throws IOException {
         if (device.exists(MetaFile.PATH)) {
             try (DeviceFile source = device.openForReading(MetaFile.PATH)) {
-                copier.copy(source, source.size(), device, side + "/" + MetaFile.PATH);
+                copier.copy(source, source.size(), device, saveDir + "/" + MetaFile.PATH);
             }
-            device.syncDirectory(side);
+            device.syncDirectory(saveDir);
         }
     }
 
-    private void keepIndexes(String directory) throws IOException {
+    private void saveIndexes(String directory) throws IOException {
         for (String name : device.list(directory)) {
             if (name.endsWith("idx")) {
-                keep(directory, name);
+                saveCopy(directory, name);
             }
         }
     }
 
-    /** Copies a file as it is; bytes that the disk cannot read are zero there. */
-    private void keep(String directory, String name) throws IOException {
+    /** Saves a copy of a file before it is changed; unreadable bytes become zeros. */
+    private void saveCopy(String directory, String name) throws IOException {
         String path = directory + "/" + name;
         if (!device.exists(path)) {
             return;
         }
-        device.createDirectories(side + "/" + directory);
+        device.createDirectories(saveDir + "/" + directory);
         try (DeviceFile source = device.openForReading(path)) {
-            copier.copy(source, source.size(), device, side + "/" + path);
+            copier.copy(source, source.size(), device, saveDir + "/" + path);
         }
-        device.syncDirectory(side + "/" + directory);
+        device.syncDirectory(saveDir + "/" + directory);
     }
 
     private Map<Integer, NavigableSet<Integer>> segmentsOfBadIndexes() throws IOException {
@@ -240,7 +236,7 @@ public final class RepairRun {
                     segments.computeIfAbsent(index.bucketId(), _ -> new TreeSet<>());
             IntStream.rangeClosed(index.firstSegment(), index.lastSegment()).forEach(ofBucket::add);
         }
-        addThoseOfAcceptedLosses(segments);
+        addSegmentsWithAcceptedLosses(segments);
         addSegmentsIndexedInParts(segments);
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket : segments.entrySet()) {
             addRestOfRuns(bucket.getKey(), bucket.getValue());
@@ -249,8 +245,8 @@ public final class RepairRun {
         return segments;
     }
 
-    /** Adds segments whose old indexes cannot fit, though the check may miss it. */
-    private void addThoseOfAcceptedLosses(Map<Integer, NavigableSet<Integer>> segments)
+    /** Adds the segments with accepted losses, whose old indexes are wrong even if they pass. */
+    private void addSegmentsWithAcceptedLosses(Map<Integer, NavigableSet<Integer>> segments)
             throws IOException {
         for (SegmentRepair repair : plan.segments()) {
             if (repair.hasAcceptedLoss()) {
@@ -266,7 +262,7 @@ public final class RepairRun {
         }
     }
 
-    /** Adds the sealed segments that {@link #deleteParts} would leave without an index. */
+    /** Adds the sealed segments that {@link #deletePartialIndexes} would leave without an index. */
     private void addSegmentsIndexedInParts(Map<Integer, NavigableSet<Integer>> segments)
             throws IOException {
         for (int bucketId : repairedBuckets()) {
@@ -282,7 +278,7 @@ public final class RepairRun {
         }
     }
 
-    /** Adds the segments that lose their index with the runs of these. */
+    /** Adds the other segments of the affected runs, which lose their index with the run. */
     private void addRestOfRuns(int bucketId, NavigableSet<Integer> segments) throws IOException {
         for (int number : List.copyOf(segments)) {
             runOf(bucketId, number)
@@ -296,13 +292,13 @@ public final class RepairRun {
         return IndexFiles.runOf(device, SegmentId.bucketDirectory(bucketId), number);
     }
 
-    /** Adds missing indexes before the last one made: only later ones may be yet to be written. */
+    /** Adds missing indexes before the last rebuilt one: only trailing indexes may be absent. */
     private void addMissing(int bucketId, NavigableSet<Integer> segments) throws IOException {
         int last = segments.isEmpty() ? -1 : segments.last();
         for (SegmentFile segment : store.segments(bucketId)) {
             int number = segment.id().segmentNumber();
             if (number < last
-                    && segment.indexFiles().size() < INDEX_FILES
+                    && segment.indexFiles().size() < INDEX_FILES_PER_SEGMENT
                     && runOf(bucketId, number).isEmpty()) {
                 segments.add(number);
             }
@@ -314,7 +310,7 @@ public final class RepairRun {
             throws IOException {
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket : segments.entrySet()) {
             int bucketId = bucket.getKey();
-            // A run tells which versions are lost, until the segment itself does.
+            // Keep a run that records lost versions until the segment itself records them.
             Predicate<SegmentRange> isDue =
                     run ->
                             !bucket.getValue().subSet(run.first(), run.last() + 1).isEmpty()
@@ -332,7 +328,7 @@ public final class RepairRun {
     }
 
     private void deleteIndexes(String directory) throws IOException {
-        device.createDirectories(directory); // it may be missing with all its files
+        device.createDirectories(directory); // the whole directory may be missing
         for (String name : device.list(directory)) {
             if (name.endsWith("idx")) {
                 device.delete(directory + "/" + name);
@@ -356,11 +352,11 @@ public final class RepairRun {
     }
 
     private void replace(SegmentRepair segment) throws IOException {
-        Catalogue.delete(device, segment.id().bucketId()); // it may lack events that were damaged
-        EraseNotes.forget(device, segment.id().bucketId()); // a copy may have what was erased
+        Catalogue.delete(device, segment.id().bucketId()); // it may lack restored events
+        EraseNotes.forget(device, segment.id().bucketId()); // a copy may have erased data
         String directory = segment.id().directory();
-        String repaired = side + "/" + segment.id().dataFile() + ".repaired";
-        device.createDirectories(side + "/" + directory);
+        String repaired = saveDir + "/" + segment.id().dataFile() + ".repaired";
+        device.createDirectories(saveDir + "/" + directory);
         device.createDirectories(directory);
         try (PatchedFile source = open(segment)) {
             List<String> problems = copier.copy(source, source.size(), device, repaired).problems();
@@ -368,13 +364,13 @@ public final class RepairRun {
                 throw new IOException(problems.getFirst());
             }
         }
-        ArchiveNotes.beforeReplacing(device, segment.id()); // the next start deletes that file
+        ArchiveNotes.beforeReplacing(device, segment.id()); // startup deletes the archived copy
         device.rename(repaired, segment.id().dataFile());
         device.syncDirectory(directory);
-        device.syncDirectory(side + "/" + directory);
+        device.syncDirectory(saveDir + "/" + directory);
     }
 
-    private void noteUnfinished(int bucketId) throws IOException {
+    private void markOffline(int bucketId) throws IOException {
         DamageNotes notes = DamageNotes.read(device, bucketId, store.partitionIds(bucketId));
         for (int partitionId : partitions(plan.unfinished(), bucketId)) {
             notes.add(partitionId, "the repair was interrupted; run the same repair command again");
@@ -382,7 +378,7 @@ public final class RepairRun {
         notes.save();
     }
 
-    private void dropNotes(int bucketId) throws IOException {
+    private void clearOfflineMarks(int bucketId) throws IOException {
         DamageNotes notes = DamageNotes.read(device, bucketId, store.partitionIds(bucketId));
         Set<Integer> left = new HashSet<>(notes.damages().keySet());
         left.removeAll(partitions(plan.backInService(), bucketId));
@@ -396,7 +392,7 @@ public final class RepairRun {
         return byBucket.getOrDefault(bucketId, Collections.emptyNavigableSet());
     }
 
-    private void makeIndexes(Map<Integer, NavigableSet<Integer>> segments) throws IOException {
+    private void rebuildIndexes(Map<Integer, NavigableSet<Integer>> segments) throws IOException {
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket : segments.entrySet()) {
             try (Reindex reindex = newReindex(bucket.getKey())) {
                 for (int number : bucket.getValue()) {

@@ -38,30 +38,26 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the damaged parts of segments, and bytes for them in backups.
+ * Finds the corrupt ranges of segments, and replacement bytes for them in backups.
  *
- * <p>A copy is taken if every frame in it verifies, if it has the same entries as the segment
- * wherever that is not damaged, and if its logs end as the next segment says. This proves that the
- * copy is of the same log, not of a store that was restored earlier and went another way. The
- * checkpoint alone may differ: it says which partitions were out of service. Events that were
- * erased in one of the two differ as well, and a copy may bring them back: the next start erases
- * them again.
+ * <p>A copy is used if all its frames are valid, its entries match the segment's intact ones, and
+ * its logs end as the next segment records. This proves that the copy is of the same log, not of a
+ * store that diverged after a restore. Only the checkpoint may differ, as it marks offline
+ * partitions. A copy may also bring back erased events, which the next startup erases again.
  *
- * <p>A copy from after an accepted loss is such a copy too, if the places that were damaged there
- * are damaged here. Its lost frames are taken only if no copy has the entries that they stand for,
- * and the segment's header then tells of them.
+ * <p>A copy from after an accepted loss qualifies if the ranges that were corrupt there are corrupt
+ * here. Its LOST frames are used only if no copy has the original entries, and the segment's header
+ * then records the loss. A copy from before an accepted loss is used too, but the entries accepted
+ * as lost, identified by partition and log index, stay lost.
  *
- * <p>A copy from before an accepted loss is used, too. The entries that were given up are told by
- * partition and log index, and stay given up.
+ * <p>A truncated or missing newest segment gets the bytes of the longest copy. What followed them
+ * is unknown, so a visibly truncated frame marks the end until the loss is accepted. Only zeros
+ * after a partly surviving last frame prove that nothing followed.
  *
- * <p>A newest segment that was cut off, or is missing, gets the bytes of the longest copy. Nobody
- * knows what followed them. A header is therefore put there whose frame is visibly cut off too,
- * until the loss is accepted. Only zeros after a last frame of which something is left prove that
- * there was nothing more.
- *
- * <p>Where events may have expired, a copy replaces more than the damage, see {@link
- * RewrittenSegment}. One that lacks expired events is used only if the store has all that its
- * backup has, and so the orders: else these events may be alive here.
+ * <p>If events may have expired, a copy replaces more than the corrupt range; see {@link
+ * CompactedSegmentMerger}. A copy that lacks expired events is used only if the store has
+ * everything in that backup, including the tombstones; otherwise those events may still be live
+ * here.
  */
 final class SegmentPatcher {
 
@@ -71,13 +67,13 @@ final class SegmentPatcher {
     private final List<BackupManifest> newestFirst;
     private final LongConsumer bytesRead;
     private final Consumer<String> problems;
-    private final Map<Integer, GivenUpEntries> givenUpByBucket = new HashMap<>();
+    private final Map<Integer, AcceptedLossIndex> acceptedLossesByBucket = new HashMap<>();
 
     /**
-     * A search.
+     * Creates a patcher.
      *
-     * @param view the store with the patches that were found before
-     * @param problems is told what is wrong with the backups
+     * @param view the store with the patches found so far
+     * @param problems receives a message for each unusable backup or copy
      */
     SegmentPatcher(
             StoreFiles store,
@@ -100,14 +96,10 @@ final class SegmentPatcher {
         }
     }
 
-    /**
-     * Bytes of a copy, and the copy's header.
-     *
-     * @param dropped parts of them whose entries the store has given up since
-     */
-    private record Found(
+    /** A patch from a backup copy; {@code dropped} are its ranges since accepted as lost. */
+    private record PatchCandidate(
             SegmentCopy copy,
-            Patch patch,
+            SegmentPatch patch,
             List<ByteRange> dropped,
             SegmentHeader header,
             boolean isEndKnown) {
@@ -116,32 +108,32 @@ final class SegmentPatcher {
         }
     }
 
-    /** Patches for all damage of a segment that a backup can repair; later ones lie above. */
-    List<Patch> patch(SegmentFile segment) throws IOException {
-        List<ByteRange> damaged = damagedRanges(segment);
-        List<Patch> patches =
-                !damaged.isEmpty() && mayBeRewritten(segment)
-                        ? replaceFrames(segment, damaged)
+    /** Returns patches for all corruption that backups can repair; later ones override earlier. */
+    List<SegmentPatch> patch(SegmentFile segment) throws IOException {
+        List<ByteRange> corrupt = corruptRanges(segment);
+        List<SegmentPatch> patches =
+                !corrupt.isEmpty() && mayBeRewritten(segment)
+                        ? replaceFrames(segment, corrupt)
                         : List.of();
-        return patches.isEmpty() ? patch(segment, damaged, LogEnd.of(0, List.of())) : patches;
+        return patches.isEmpty() ? patch(segment, corrupt, LogEnd.of(0, List.of())) : patches;
     }
 
-    /** Whether a segment may have other gone frames than its copies. */
+    /** Returns true if the segment may have different GONE frames than its copies. */
     private boolean mayBeRewritten(SegmentFile segment) {
         return view.meta().features().contains(Features.EXPIRED)
                 && segment.hasFrames()
                 && segment.dataEnd() != SegmentFile.UNKNOWN_END;
     }
 
-    /** Patches from the copy that repairs most of such a segment; none if no copy does. */
-    private List<Patch> replaceFrames(SegmentFile segment, List<ByteRange> damaged) {
+    /** Repairs a compacted segment from the longest usable copy; returns no patches if none is. */
+    private List<SegmentPatch> replaceFrames(SegmentFile segment, List<ByteRange> corrupt) {
         List<SegmentCopy> longestFirst = new ArrayList<>(copiesOf(segment.id()));
         longestFirst.sort(Comparator.comparingLong(SegmentCopy::lengthBytes).reversed());
         for (SegmentCopy copy : longestFirst) {
             List<ByteRange> within =
-                    damaged.stream().filter(range -> range.end() <= copy.lengthBytes()).toList();
+                    corrupt.stream().filter(range -> range.end() <= copy.lengthBytes()).toList();
             try {
-                List<Patch> patches =
+                List<SegmentPatch> patches =
                         within.isEmpty() ? List.of() : replaceFrames(segment, within, copy);
                 if (!patches.isEmpty()) {
                     return patches;
@@ -153,57 +145,59 @@ final class SegmentPatcher {
         return List.of();
     }
 
-    private List<Patch> replaceFrames(
-            SegmentFile segment, List<ByteRange> damaged, SegmentCopy copy) throws IOException {
+    private List<SegmentPatch> replaceFrames(
+            SegmentFile segment, List<ByteRange> corrupt, SegmentCopy copy) throws IOException {
         BackupTarget target = backups.orElseThrow();
         SegmentId id = segment.id();
-        CopyContents contents = contentsOf(copy, segment, damaged);
+        BackupCopyScan contents = contentsOf(copy, segment, corrupt);
         SegmentHeader own = headerOf(segment);
         long lossNanos = Objects.requireNonNull(contents.header).lossAcceptedNanos();
         if (own == null
-                ? lossNanos != 0 || !givenUpIn(id.bucketId()).isEmpty()
+                ? lossNanos != 0 || !acceptedLossesIn(id.bucketId()).isEmpty()
                 : own.lossAcceptedNanos() != lossNanos) {
-            return List.of(); // what was given up has to be sorted out part by part
+            return List.of(); // accepted losses must be handled range by range
         }
         long end =
                 copy.lengthBytes() == segment.dataEnd()
                         ? segment.dataEnd()
-                        : damaged.getLast().end();
-        RewrittenSegment both =
-                new RewrittenSegment(
+                        : corrupt.getLast().end();
+        CompactedSegmentMerger merger =
+                new CompactedSegmentMerger(
                         view.walk(segment, _ -> {}),
                         target.walk(copy, id),
                         copy.lengthBytes(),
                         end);
         require(
-                both.agrees(contents.erasedNanos != 0),
+                merger.agrees(contents.erasedNanos != 0),
                 copy,
                 "is not used: its log differs from the store's log");
-        List<Patch> restOfRuns = both.restOfRuns(target.walk(copy, id), nextCheckpoint(segment));
+        List<SegmentPatch> restOfRuns =
+                merger.restOfRuns(target.walk(copy, id), nextCheckpoint(segment));
         if (restOfRuns == null) {
             return List.of();
         }
-        List<Patch> patches = new ArrayList<>();
+        List<SegmentPatch> patches = new ArrayList<>();
         patches.add(
-                new Patch(
+                new SegmentPatch(
                         own == null ? 0 : SegmentHeader.LENGTH_BYTES,
                         Math.max(end, SegmentHeader.LENGTH_BYTES),
-                        both.bytesOf((bytes, offset) -> read(copy, bytes, offset), store.device()),
-                        new Patch.Source.Copy(target.describe(copy)),
+                        merger.bytesOf(
+                                (bytes, offset) -> read(copy, bytes, offset), store.device()),
+                        new SegmentPatch.Source.Copy(target.describe(copy)),
                         contents.events(),
                         List.of()));
         patches.addAll(restOfRuns);
         return patches;
     }
 
-    /** Reads a copy; fails if it is damaged, ends otherwise, or may lack events that are alive. */
-    private CopyContents contentsOf(SegmentCopy copy, SegmentFile segment, List<ByteRange> ranges)
+    /** Scans a copy; throws if it is corrupt, ends differently, or may lack live events. */
+    private BackupCopyScan contentsOf(SegmentCopy copy, SegmentFile segment, List<ByteRange> ranges)
             throws IOException {
         SegmentId id = segment.id();
-        GivenUpEntries givenUp = givenUpIn(id.bucketId());
+        AcceptedLossIndex givenUp = acceptedLossesIn(id.bucketId());
         DeviceFile file = backups.orElseThrow().open(copy);
-        CopyContents contents =
-                new CopyContents(
+        BackupCopyScan contents =
+                new BackupCopyScan(
                         FrameWalk.upTo(new FrameSearch(id, file), copy.lengthBytes()),
                         file,
                         view.partitionIds(id.bucketId()),
@@ -218,7 +212,7 @@ final class SegmentPatcher {
         require(
                 !contents.hasExpired
                         || contents.erasedNanos == erasedNanosOf(segment)
-                        || isOfOwnPast(copy),
+                        || isFromOwnHistory(copy),
                 copy,
                 "is not used: it lacks expired events whose tombstones may be missing from this"
                         + " store");
@@ -229,8 +223,8 @@ final class SegmentPatcher {
         return segment.hasFrames() ? view.erasedNanos(segment.id()) : 0;
     }
 
-    /** Whether the bucket has all that some backup with this copy has of it. */
-    private boolean isOfOwnPast(SegmentCopy copy) throws IOException {
+    /** Returns true if the bucket has all its data from some backup that includes this copy. */
+    private boolean isFromOwnHistory(SegmentCopy copy) throws IOException {
         List<SegmentFile> segments = view.segments(copy.bucketId());
         for (BackupManifest manifest : newestFirst.reversed()) {
             List<SegmentCopy> ofBucket =
@@ -244,7 +238,7 @@ final class SegmentPatcher {
                 SegmentFile own = segments.get(last.segmentNumber());
                 if (own.kind() == Kind.MISSING
                         || (own.hasFrames()
-                                && new RewrittenSegment(
+                                && new CompactedSegmentMerger(
                                                 view.walk(own, _ -> {}),
                                                 backups.orElseThrow().walk(last, own.id()),
                                                 last.lengthBytes(),
@@ -257,40 +251,40 @@ final class SegmentPatcher {
         return false;
     }
 
-    /**
-     * The same for a newest segment of which nothing is left.
-     *
-     * @param before end of the segment before it
-     */
-    List<Patch> patchNewest(SegmentFile segment, LogEnd before) throws IOException {
+    /** Returns patches for an entirely lost newest segment, which starts at {@code before}. */
+    List<SegmentPatch> patchNewest(SegmentFile segment, LogEnd before) throws IOException {
         return patch(segment, List.of(new ByteRange(0, ByteRange.UNKNOWN_END)), before);
     }
 
-    private List<Patch> patch(SegmentFile segment, List<ByteRange> damaged, LogEnd before)
+    private List<SegmentPatch> patch(SegmentFile segment, List<ByteRange> corrupt, LogEnd before)
             throws IOException {
-        List<ByteRange> left = new ArrayList<>(damaged.stream().filter(ByteRange::hasEnd).toList());
-        NavigableMap<Long, Found> taken = new TreeMap<>();
-        NavigableMap<Long, Found> withLosses = new TreeMap<>();
+        List<ByteRange> left = new ArrayList<>(corrupt.stream().filter(ByteRange::hasEnd).toList());
+        NavigableMap<Long, PatchCandidate> taken = new TreeMap<>();
+        NavigableMap<Long, PatchCandidate> withLosses = new TreeMap<>();
         for (SegmentCopy copy : copiesOf(segment.id())) {
-            for (Found found :
-                    left.isEmpty() ? List.<Found>of() : foundIn(copy, segment, left, before)) {
+            for (PatchCandidate found :
+                    left.isEmpty()
+                            ? List.<PatchCandidate>of()
+                            : candidatesIn(copy, segment, left, before)) {
                 (found.isOfAcceptedLoss() ? withLosses : taken)
                         .putIfAbsent(found.patch().start(), found);
             }
             left.removeIf(range -> taken.containsKey(range.start()));
         }
-        if (!damaged.isEmpty() && !damaged.getLast().hasEnd()) {
-            openEnd(segment, damaged.getLast(), before)
+        if (!corrupt.isEmpty() && !corrupt.getLast().hasEnd()) {
+            openEnd(segment, corrupt.getLast(), before)
                     .ifPresent(found -> taken.put(found.patch().start(), found));
         }
         withLosses.forEach(taken::putIfAbsent);
-        List<Patch> patches = new ArrayList<>(taken.values().stream().map(Found::patch).toList());
+        List<SegmentPatch> patches =
+                new ArrayList<>(taken.values().stream().map(PatchCandidate::patch).toList());
         header(segment, taken).ifPresent(patches::add);
-        for (Found found : taken.values()) {
+        for (PatchCandidate found : taken.values()) {
             for (ByteRange range : found.dropped()) {
-                HoleFrames fillers = new HoleFrames(segment.id(), range.start());
+                ReplacementFrameBuilder fillers =
+                        new ReplacementFrameBuilder(segment.id(), range.start());
                 fillers.fill(range.end());
-                patches.add(fillers.patch(/* zerosEnd= */ 0, Patch.Source.Nowhere.MARK));
+                patches.add(fillers.patch(/* zerosEnd= */ 0, SegmentPatch.Source.Generated.MARK));
             }
             if (!found.isEndKnown()) {
                 long end = found.patch().end();
@@ -303,37 +297,37 @@ final class SegmentPatcher {
                 new FrameEncoder()
                         .encodeUnknownEnd(mark, new FrameStamp(segment.id(), end, end, 0));
                 patches.add(
-                        Patch.zeros(
+                        SegmentPatch.zeros(
                                 end,
                                 Math.max(end, segment.lengthBytes()),
-                                Patch.Source.Nowhere.UNKNOWN_END));
-                patches.add(Patch.of(mark, end, Patch.Source.Nowhere.UNKNOWN_END));
+                                SegmentPatch.Source.Generated.UNKNOWN_END));
+                patches.add(SegmentPatch.of(mark, end, SegmentPatch.Source.Generated.UNKNOWN_END));
             }
         }
         return patches;
     }
 
     /**
-     * The longest of the copies for the end of the log. All of them have to agree, as nothing after
-     * them proves which one is of this store.
+     * Returns the longest copy of the log's open end. All copies must agree, because no later
+     * segment proves which one belongs to this store.
      */
-    private Optional<Found> openEnd(SegmentFile segment, ByteRange range, LogEnd before)
+    private Optional<PatchCandidate> openEnd(SegmentFile segment, ByteRange range, LogEnd before)
             throws IOException {
-        List<Found> all = new ArrayList<>();
+        List<PatchCandidate> all = new ArrayList<>();
         copiesOf(segment.id())
-                .forEach(copy -> all.addAll(foundIn(copy, segment, List.of(range), before)));
-        if (!all.stream().allMatch(Found::isOfAcceptedLoss)) {
-            all.removeIf(Found::isOfAcceptedLoss);
+                .forEach(copy -> all.addAll(candidatesIn(copy, segment, List.of(range), before)));
+        if (!all.stream().allMatch(PatchCandidate::isOfAcceptedLoss)) {
+            all.removeIf(PatchCandidate::isOfAcceptedLoss);
         }
-        Optional<Found> longest =
+        Optional<PatchCandidate> longest =
                 all.stream().max(Comparator.comparingLong(found -> found.patch().end()));
-        for (Found other : all) {
+        for (PatchCandidate other : all) {
             BackupTarget target = backups.orElseThrow();
             SegmentCopy longer = longest.orElseThrow().copy();
             SegmentCopy copy = other.copy();
             long from = Math.max(range.start(), SegmentHeader.LENGTH_BYTES);
             if (!longer.equals(copy)
-                    && !new Agreement(
+                    && !new FrameComparison(
                                     target.walk(longer, segment.id()).from(from),
                                     target.walk(copy, segment.id()),
                                     copy.lengthBytes(),
@@ -351,16 +345,16 @@ final class SegmentPatcher {
         return longest;
     }
 
-    /** New header of the segment, if the old one does not tell of lost frames that come in. */
-    private Optional<Patch> header(SegmentFile segment, NavigableMap<Long, Found> taken)
-            throws IOException {
+    /** Returns a new segment header if the old one does not record the incoming LOST frames. */
+    private Optional<SegmentPatch> header(
+            SegmentFile segment, NavigableMap<Long, PatchCandidate> taken) throws IOException {
         SegmentHeader found =
                 taken.containsKey(0L) ? taken.firstEntry().getValue().header() : headerOf(segment);
         if (found == null) {
             return Optional.empty();
         }
         SegmentHeader header = found;
-        for (Found part : taken.values()) {
+        for (PatchCandidate part : taken.values()) {
             if (!part.patch().givenUp().isEmpty()) {
                 header = header.withLossesOf(part.header());
             }
@@ -368,10 +362,10 @@ final class SegmentPatcher {
         if (header.equals(found)) {
             return Optional.empty();
         }
-        return Optional.of(Patch.of(header.encode(), 0, Patch.Source.Nowhere.MARK));
+        return Optional.of(SegmentPatch.of(header.encode(), 0, SegmentPatch.Source.Generated.MARK));
     }
 
-    private List<ByteRange> damagedRanges(SegmentFile segment) throws IOException {
+    private List<ByteRange> corruptRanges(SegmentFile segment) throws IOException {
         if (segment.kind() == Kind.MISSING) {
             return segment.dataEnd() == SegmentFile.UNKNOWN_END
                     ? List.of()
@@ -401,7 +395,7 @@ final class SegmentPatcher {
                 : null;
     }
 
-    /** Undamaged copies, of the newest backup first, each once. */
+    /** Returns the distinct intact copies of a segment, newest backup first. */
     private List<SegmentCopy> copiesOf(SegmentId id) {
         Map<String, SegmentCopy> copies = new LinkedHashMap<>();
         for (BackupManifest manifest : newestFirst) {
@@ -416,12 +410,12 @@ final class SegmentPatcher {
         return List.copyOf(copies.values());
     }
 
-    /** The parts of these ranges that a copy has; none if it cannot be used. */
-    private List<Found> foundIn(
+    /** Returns patches for those ranges that the copy covers; none if the copy is unusable. */
+    private List<PatchCandidate> candidatesIn(
             SegmentCopy copy, SegmentFile segment, List<ByteRange> ranges, LogEnd before) {
         try {
             BackupTarget target = backups.orElseThrow();
-            CopyContents contents = contentsOf(copy, segment, ranges);
+            BackupCopyScan contents = contentsOf(copy, segment, ranges);
             require(
                     !mayBeRewritten(segment) || contents.erasedNanos == erasedNanosOf(segment),
                     copy,
@@ -434,8 +428,8 @@ final class SegmentPatcher {
             SegmentHeader header = Objects.requireNonNull(contents.header);
             long usableEnd =
                     segment.hasFrames() ? usableEnd(copy, header, segment) : copy.lengthBytes();
-            List<Found> found = new ArrayList<>();
-            for (CopyContents.Wanted part : contents.parts()) {
+            List<PatchCandidate> found = new ArrayList<>();
+            for (BackupCopyScan.RangeContents part : contents.parts()) {
                 ByteRange range = part.range;
                 long end = range.hasEnd() ? range.end() : copy.lengthBytes();
                 if (usableEnd < end && end <= copy.lengthBytes()) {
@@ -444,16 +438,16 @@ final class SegmentPatcher {
                                     .formatted(target.describe(copy), range.start()));
                 } else if (range.start() < end && end <= usableEnd) {
                     part.events.sort(Comparator.comparingInt(Loss::partitionId));
-                    Patch patch =
-                            new Patch(
+                    SegmentPatch patch =
+                            new SegmentPatch(
                                     range.start(),
                                     end,
                                     (bytes, offset) -> read(copy, bytes, offset),
-                                    new Patch.Source.Copy(target.describe(copy)),
+                                    new SegmentPatch.Source.Copy(target.describe(copy)),
                                     part.events,
                                     part.lost);
                     found.add(
-                            new Found(
+                            new PatchCandidate(
                                     copy,
                                     patch,
                                     part.dropped,
@@ -468,49 +462,48 @@ final class SegmentPatcher {
         }
     }
 
-    /** Offset up to which a copy is known to have the segment's log; fails if it has another. */
+    /** Returns the offset up to which the copy matches the segment's log; throws if they differ. */
     private long usableEnd(SegmentCopy copy, SegmentHeader header, SegmentFile segment)
             throws IOException {
         SegmentHeader own = headerOf(segment);
         boolean isOlder = own != null && own.lossAcceptedNanos() > header.lossAcceptedNanos();
-        Agreement agreement =
-                new Agreement(
+        FrameComparison comparison =
+                new FrameComparison(
                         view.walk(segment, _ -> {}),
                         backups.orElseThrow().walk(copy, segment.id()),
                         copy.lengthBytes(),
                         isOlder);
-        boolean agrees = agreement.isSameLog && (!agreement.endsEarly || hasUnknownEnd(segment));
-        if (!isOlder || (agrees && !agreement.hasHole)) {
+        boolean agrees = comparison.isSameLog && (!comparison.endsEarly || hasUnknownEnd(segment));
+        if (!isOlder || (agrees && !comparison.hasHole)) {
             require(agrees, copy, "is not used: its log differs from the store's log");
             return copy.lengthBytes();
         }
         require(
-                givenUpIn(segment.id().bucketId()).isComplete(),
+                acceptedLossesIn(segment.id().bucketId()).isComplete(),
                 copy,
                 "is not used: it predates an accepted data loss whose record is corrupt");
-        // After a loss at the end of the log, other entries may have got the place of the lost
-        // ones.
+        // After a loss at the end of the log, new entries may have replaced the lost ones.
         return agrees && copy.lengthBytes() == segment.dataEnd()
                 ? copy.lengthBytes()
-                : agreement.matchedEnd;
+                : comparison.matchedEnd;
     }
 
-    /** Whether a segment is sealed, and no header tells where: a copy may have more of it. */
+    /** Returns true for a sealed segment whose end no header records, so a copy may be longer. */
     private static boolean hasUnknownEnd(SegmentFile segment) {
         return segment.hasSuccessor() && segment.dataEnd() == SegmentFile.UNKNOWN_END;
     }
 
-    private void require(boolean isRight, SegmentCopy copy, String otherwise) throws IOException {
-        if (!isRight) {
-            throw new IOException(backups.orElseThrow().describe(copy) + " " + otherwise);
+    private void require(boolean condition, SegmentCopy copy, String problem) throws IOException {
+        if (!condition) {
+            throw new IOException(backups.orElseThrow().describe(copy) + " " + problem);
         }
     }
 
-    private GivenUpEntries givenUpIn(int bucketId) throws IOException {
-        GivenUpEntries known = givenUpByBucket.get(bucketId);
+    private AcceptedLossIndex acceptedLossesIn(int bucketId) throws IOException {
+        AcceptedLossIndex known = acceptedLossesByBucket.get(bucketId);
         if (known == null) {
-            known = new GivenUpEntries(view, bucketId);
-            givenUpByBucket.put(bucketId, known);
+            known = new AcceptedLossIndex(view, bucketId);
+            acceptedLossesByBucket.put(bucketId, known);
         }
         return known;
     }
@@ -519,8 +512,8 @@ final class SegmentPatcher {
         return segment.kind() == Kind.MISSING && segment.dataEnd() == SegmentFile.UNKNOWN_END;
     }
 
-    /** Whether zeros after a last frame of which something is left prove that nothing followed. */
-    private boolean isEndKnown(SegmentFile segment, ByteRange range, long end, CopyContents copy)
+    /** Returns true if zeros after a partly surviving last frame prove that nothing followed. */
+    private boolean isEndKnown(SegmentFile segment, ByteRange range, long end, BackupCopyScan copy)
             throws IOException {
         if (isLostNewest(segment)
                 || range.start() <= view.unreadOffset(segment.id())

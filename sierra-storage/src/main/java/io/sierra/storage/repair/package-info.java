@@ -1,6 +1,6 @@
 /**
- * Repair of a store that is stopped: puts the bytes of a backup in the place of damaged ones, and
- * takes partitions back into service that are whole again. A good frame never moves.
+ * Repairs a stopped store from its backups, without ever moving a valid frame, and brings intact
+ * partitions back online. Start with {@link io.sierra.storage.repair.RepairPlanner}.
  */
 @NullMarked
 package io.sierra.storage.repair;

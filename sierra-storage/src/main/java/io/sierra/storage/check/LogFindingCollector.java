@@ -14,24 +14,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/**
- * Gathers what a walk finds wrong in a bucket, and attributes missing events and versions to the
- * damage that has taken them.
- */
-final class LogCheck {
-    /** Limit for each finding; further streams are counted. */
+/** Collects a bucket's log findings, and attributes missing events to the corrupt ranges. */
+final class LogFindingCollector {
+    /** The number of streams that a finding names; further streams are only counted. */
     private static final int MAX_NAMED_STREAMS = 20;
 
-    /** Lost events of each partition that are not attributed to a stream yet. */
+    /** By partition, the number of lost events that are not attributed to a stream yet. */
     private final Map<Integer, Long> unnamedEvents = new HashMap<>();
 
-    private final List<OpenFinding> findings = new ArrayList<>();
-    private final Map<DamagedRange, OpenFinding> causes = new HashMap<>();
+    private final List<PendingFinding> findings = new ArrayList<>();
+    private final Map<DamagedRange, PendingFinding> causes = new HashMap<>();
     private final StoreFiles files;
     private final int bucketId;
 
-    /** A finding whose losses are not known before later entries have been seen. */
-    private static final class OpenFinding {
+    /** A finding whose losses are not known until later entries have been read. */
+    private static final class PendingFinding {
         final String file;
         final long location;
         final String problem;
@@ -40,7 +37,7 @@ final class LogCheck {
         final List<LostVersions> versions = new ArrayList<>();
         long moreStreams;
 
-        OpenFinding(String file, long location, String problem) {
+        PendingFinding(String file, long location, String problem) {
             this.file = file;
             this.location = location;
             this.problem = problem;
@@ -66,32 +63,32 @@ final class LogCheck {
         }
     }
 
-    LogCheck(StoreFiles files, int bucketId) {
+    LogFindingCollector(StoreFiles files, int bucketId) {
         this.files = files;
         this.bucketId = bucketId;
     }
 
     void onDamage(DamagedRange damage) {
         long head = FrameLocation.pack(damage.segmentNumber(), 0);
-        boolean goesOnFromHeader =
+        boolean continuesHeaderCorruption =
                 damage.start() == SegmentHeader.LENGTH_BYTES
                         && damage.entry() == null
                         && !findings.isEmpty()
                         && findings.getLast().location == head;
         causes.put(
                 damage,
-                goesOnFromHeader
+                continuesHeaderCorruption
                         ? findings.getLast()
                         : add(
                                 FrameLocation.pack(damage.segmentNumber(), damage.start()),
                                 damage.problem()));
     }
 
-    /** Attributes the missing events to the last damage before the gap, or to the gap itself. */
+    /** Attributes the missing events to the last corrupt range before the gap, or to the gap. */
     void onGap(Gap gap) {
         long first = gap.last().nextSequence();
         long end = gap.next().nextSequence();
-        OpenFinding cause =
+        PendingFinding cause =
                 end < first || gap.causes().isEmpty()
                         ? addAt(gap.location(), gap.misfit())
                         : Objects.requireNonNull(causes.get(gap.causes().getLast()));
@@ -101,25 +98,25 @@ final class LogCheck {
         }
     }
 
-    /** Something is wrong with a valid frame. */
+    /** Records a problem with a frame whose checksums are valid. */
     void onProblem(FrameReader frame, String problem) {
         addAt(FrameLocation.pack(frame.segment().segmentNumber(), frame.fileOffset()), problem);
     }
 
-    /** The same for the frame at a {@link FrameLocation}. */
+    /** Records a problem with the frame at a {@link FrameLocation}. */
     void onProblem(long location, String problem) {
         addAt(location, problem);
     }
 
-    private OpenFinding addAt(long location, String problem) {
+    private PendingFinding addAt(long location, String problem) {
         return add(
                 location,
                 "%s at offset %d: %s"
                         .formatted(fileAt(location), FrameLocation.fileOffset(location), problem));
     }
 
-    private OpenFinding add(long location, String problem) {
-        findings.add(new OpenFinding(fileAt(location), location, problem));
+    private PendingFinding add(long location, String problem) {
+        findings.add(new PendingFinding(fileAt(location), location, problem));
         return findings.getLast();
     }
 
@@ -129,19 +126,19 @@ final class LogCheck {
     }
 
     /**
-     * Attributes missing versions of a stream to a damage, when the last entry has been seen.
+     * Attributes missing stream versions to a corrupt range. Call after the last log entry.
      *
-     * @param accepted number of them that may be among events whose loss was accepted
-     * @param after {@link FrameLocation} of the version before them, if there is one
-     * @param before that of the version after them
-     * @return whether enough events of the partition are lost between the two
+     * @param accepted how many of the versions may be among the events accepted as lost
+     * @param after the {@link FrameLocation} of the version before the gap, if there is one
+     * @param before the location of the version after the gap
+     * @return true if the partition has lost enough events between the two locations
      */
     boolean explains(LostVersions missing, long accepted, long after, long before) {
         int partitionId = missing.partitionId();
         long count = missing.endVersion() - missing.firstVersion() - accepted;
         long lost = 0;
-        OpenFinding cause = null;
-        for (OpenFinding finding : findings) {
+        PendingFinding cause = null;
+        for (PendingFinding finding : findings) {
             if (finding.isBetween(after, before) && finding.eventsLostOf(partitionId) > 0) {
                 lost += finding.eventsLostOf(partitionId);
                 cause = finding;
@@ -156,10 +153,10 @@ final class LogCheck {
         return true;
     }
 
-    /** All findings, when the last entry has been seen. */
+    /** Returns all findings. Call after the last log entry. */
     List<Finding> end() {
         causes.forEach((damage, finding) -> {
-            // The loss of a partition's last entry shows in no later one.
+            // No later entry reveals the loss of a partition's last entry.
             DamagedRange.Header entry = damage.entry();
             if (entry != null && finding.losses.isEmpty()) {
                 finding.losses.add(

@@ -13,37 +13,36 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Consecutive frames that replace others. Each says that all before it is durable, which is true
- * when a repaired file gets its name. They are encoded when they are read.
+ * Builds consecutive replacement frames, which are encoded lazily when read. Each frame declares
+ * everything before it durable, which is true by the time the repaired file is renamed into place.
  */
-final class HoleFrames {
+final class ReplacementFrameBuilder {
     private static final int MAX_FILLER_BYTES = 1 << 20;
 
     private final SegmentId segment;
     private final long start;
-    private final NavigableMap<Long, Frame> frames = new TreeMap<>();
+    private final NavigableMap<Long, PendingFrame> frames = new TreeMap<>();
     private final FrameEncoder encoder = new FrameEncoder();
     private long end;
 
-    private interface Encoding {
+    private interface FrameWriter {
         void put(ByteBuffer buffer, FrameStamp stamp, int lengthBytes);
     }
 
-    private record Frame(int lengthBytes, Encoding encoding) {}
+    private record PendingFrame(int lengthBytes, FrameWriter writer) {}
 
-    /** No frames yet, from this offset on. */
-    HoleFrames(SegmentId segment, long start) {
+    ReplacementFrameBuilder(SegmentId segment, long start) {
         this.segment = segment;
         this.start = start;
         this.end = start;
     }
 
-    /** Exclusive end of the frames. */
+    /** Returns the exclusive end offset of the frames added so far. */
     long end() {
         return end;
     }
 
-    /** Adds a checkpoint with this many zeros in it. */
+    /** Adds a checkpoint frame that is padded with {@code zeros} zero bytes. */
     void addCheckpoint(Collection<Position> positions, long zeros) {
         add(
                 FrameEncoder.lengthOfCheckpoint(positions.size()) + zeros,
@@ -71,8 +70,8 @@ final class HoleFrames {
     }
 
     /**
-     * Adds fillers up to {@code to}, which is here or at least a header away. Each needs a header,
-     * so none leaves less room than that.
+     * Adds fillers up to {@code to}, which must be the current end or at least a frame header away.
+     * No filler leaves a remainder that is too short for a header.
      */
     void fill(long to) {
         long shortest = FrameEncoder.lengthOfEmpty();
@@ -86,20 +85,20 @@ final class HoleFrames {
         }
     }
 
-    private void add(long lengthBytes, Encoding encoding) {
-        frames.put(end, new Frame((int) lengthBytes, encoding));
+    private void add(long lengthBytes, FrameWriter writer) {
+        frames.put(end, new PendingFrame((int) lengthBytes, writer));
         end += lengthBytes;
     }
 
-    /** These frames, and after them zeros up to {@code zerosEnd}. */
-    Patch patch(long zerosEnd, Patch.Source source) {
-        return new Patch(start, Math.max(end, zerosEnd), this::read, source);
+    /** Returns a patch with these frames, followed by zeros up to {@code zerosEnd}. */
+    SegmentPatch patch(long zerosEnd, SegmentPatch.Source source) {
+        return new SegmentPatch(start, Math.max(end, zerosEnd), this::read, source);
     }
 
     private void read(ByteBuffer target, long fileOffset) {
         long at = fileOffset;
         while (target.hasRemaining() && at < end) {
-            Map.Entry<Long, Frame> frame = frames.floorEntry(at);
+            Map.Entry<Long, PendingFrame> frame = frames.floorEntry(at);
             ByteBuffer encoded = encode(frame.getKey(), frame.getValue());
             encoded.position((int) (at - frame.getKey()));
             encoded.limit(Math.min(encoded.limit(), encoded.position() + target.remaining()));
@@ -109,10 +108,10 @@ final class HoleFrames {
         target.put(new byte[target.remaining()]);
     }
 
-    private ByteBuffer encode(long fileOffset, Frame frame) {
+    private ByteBuffer encode(long fileOffset, PendingFrame frame) {
         ByteBuffer buffer = ByteBuffer.allocate(frame.lengthBytes()).order(ByteOrder.LITTLE_ENDIAN);
         FrameStamp stamp = new FrameStamp(segment, fileOffset, fileOffset, /* watermark= */ 0);
-        frame.encoding().put(buffer, stamp, frame.lengthBytes());
+        frame.writer().put(buffer, stamp, frame.lengthBytes());
         return buffer.rewind();
     }
 }

@@ -8,28 +8,25 @@ import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
 
 /**
- * Comparison of the frames in a file with those of a copy. An entry is the same in both if it has
- * the same partition, log index, chain and digest; erasing changes none of these.
+ * Compares the frames of a segment file with those of a backup copy. Two entries are equal if they
+ * have the same partition, log index, chain and digest, none of which erasing changes.
  */
-final class Agreement {
-    /** Whether the two have the same entries wherever both have a good one. */
+final class FrameComparison {
+    /** True if file and copy have equal entries wherever both have a valid one. */
     boolean isSameLog = true;
 
-    /** Whether the file's frames end without damage, and the copy goes on. */
+    /** True if the file's frames end without corruption before the copy's frames do. */
     boolean endsEarly;
 
-    /** Whether the file has a lost frame or a filler where the copy has something else. */
+    /** True if the file has a LOST or FILLER frame where the copy has something else. */
     boolean hasHole;
 
-    /** End of the last entry that both have, before any difference. */
+    /** The end offset of the last entry that both have before any difference. */
     long matchedEnd = SegmentHeader.LENGTH_BYTES;
 
-    /**
-     * Compares the two, and closes them.
-     *
-     * @param isOlder whether the copy is from before a loss that the file has accepted
-     */
-    Agreement(FrameWalk file, FrameWalk copy, long copyEnd, boolean isOlder) throws IOException {
+    /** Compares and closes both walks; {@code isOlder} means the copy predates an accepted loss. */
+    FrameComparison(FrameWalk file, FrameWalk copy, long copyEnd, boolean isOlder)
+            throws IOException {
         try (file;
                 copy) {
             FrameReader ours = file.frame();
@@ -42,23 +39,23 @@ final class Agreement {
                     break;
                 }
                 damage = file.damage();
-                boolean isThere =
+                boolean copyHasFrame =
                         (damage == null || damage.entry() != null)
                                 && copy.from(start).nextIfValid();
                 if (damage != null) {
                     matchedEnd =
-                            isThere && isSameTransaction(ours, theirs)
+                            copyHasFrame && isSameTransaction(ours, theirs)
                                     ? file.fileOffset()
                                     : matchedEnd;
-                } else if (isThere && isSame(ours, theirs)) {
+                } else if (copyHasFrame && isSame(ours, theirs)) {
                     matchedEnd = ours.kind().hasEvents() ? file.fileOffset() : matchedEnd;
                 } else if (ours.kind() == FrameKind.FILLER
                         || (ours.kind() == FrameKind.LOST && isOlder)) {
                     hasHole = true;
                 } else if (ours.kind() != FrameKind.CHECKPOINT) {
-                    // A filler may stand for an entry that was no part of its log.
+                    // A filler may stand for a replaced entry, which was not part of the log.
                     isSameLog =
-                            isThere
+                            copyHasFrame
                                     && theirs.kind() == FrameKind.FILLER
                                     && theirs.lengthBytes() == ours.lengthBytes();
                 }
@@ -67,20 +64,20 @@ final class Agreement {
     }
 
     private static boolean isSame(FrameReader one, FrameReader other) {
-        return hasSamePlace(one, other) && one.digest() == other.digest();
+        return hasSamePosition(one, other) && one.digest() == other.digest();
     }
 
-    /** The same by the headers alone, for a frame whose body is damaged. */
+    /** Compares only the headers, for a frame whose body is corrupt. */
     private static boolean isSameTransaction(FrameReader one, FrameReader other) {
         return one.kind().hasEvents()
-                && hasSamePlace(one, other)
+                && hasSamePosition(one, other)
                 && one.transactionIdMostSignificantBits()
                         == other.transactionIdMostSignificantBits()
                 && one.transactionIdLeastSignificantBits()
                         == other.transactionIdLeastSignificantBits();
     }
 
-    private static boolean hasSamePlace(FrameReader one, FrameReader other) {
+    private static boolean hasSamePosition(FrameReader one, FrameReader other) {
         return one.lengthBytes() == other.lengthBytes()
                 && one.partitionId() == other.partitionId()
                 && one.logIndex() == other.logIndex()

@@ -31,47 +31,46 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Finds the entries of a bucket that are lost for good, and holes for frames that stand for them.
- * Good frames stay at their offsets, so the indexes stay right for all other partitions wherever a
- * repair is killed.
+ * Finds the permanently lost entries of a bucket, and assigns their LOST frames to holes. Valid
+ * frames keep their offsets, so the indexes of all other partitions stay correct even if the repair
+ * is killed.
  *
- * <p>If a log goes on after a gap, the missing entries were in holes after its last entry, and the
- * next entry tells exactly how many they were. Losses come in the order of the entries after them,
- * and each takes the first hole that has room: the one that later losses can use least. All find
- * room that way wherever the real frames had it.
+ * <p>If a log continues after a gap, the missing entries were in holes after its last entry, and
+ * the next entry shows exactly how many there were. Losses are processed in the order of those next
+ * entries. Each takes the first hole with enough space, which is the least useful to later losses.
+ * This always succeeds, because the original frames fitted.
  *
- * <p>If nothing follows, their number is unknown. An acknowledged sequence must not be given to
- * another event, so the partition goes on after as many sequences as can have been in the holes. A
- * frame for these is put at the end of the bucket's log, because a hole may have no room for one of
- * each partition.
+ * <p>If no entry follows, the number of lost entries is unknown. An acknowledged sequence must
+ * never be reused, so the partition skips as many sequences as the holes could have held. That LOST
+ * frame goes at the end of the bucket's log, because a hole may be too small for one per partition.
  */
-final class LossAcceptance implements LogWalk.Listener {
-    /** All segments, in order. */
-    final List<Hole.Segment> segments = new ArrayList<>();
+final class LossPlanner implements LogWalk.Listener {
+    /** All segments of the bucket, in order. */
+    final List<SegmentHole.Segment> segments = new ArrayList<>();
 
-    /** Losses for the end of the bucket's log: the most that partitions can have lost there. */
-    final List<Hole.Loss> endLosses = new ArrayList<>();
+    /** The upper-bound losses to record at the end of the bucket's log. */
+    final List<SegmentHole.Loss> endLosses = new ArrayList<>();
 
-    final KnownVersions knownVersions = new KnownVersions();
+    final LostVersionLookup lostVersions = new LostVersionLookup();
 
     private final StoreFiles view;
     private final Consumer<String> problems;
     private final LogWalk walk;
-    private final Map<DamagedRange, Hole> holes = new HashMap<>();
+    private final Map<DamagedRange, SegmentHole> holes = new HashMap<>();
 
-    /** Holes that had the checkpoint of their segment. */
-    private final List<Hole> heads = new ArrayList<>();
+    /** The holes that contained their segment's checkpoint. */
+    private final List<SegmentHole> checkpointHoles = new ArrayList<>();
 
-    /** Losses in holes, each with the holes where it may be. */
-    private final Map<Hole.Loss, List<Hole>> placed = new LinkedHashMap<>();
+    /** The losses assigned to holes, each with all its candidate holes. */
+    private final Map<SegmentHole.Loss, List<SegmentHole>> placed = new LinkedHashMap<>();
 
     /**
-     * Looks for losses.
+     * Scans a bucket for losses.
      *
-     * @param view the store with everything that backups have
-     * @param problems is told what cannot be accepted, and why
+     * @param view the store with all patches from backups applied
+     * @param problems receives a message for each loss that cannot be accepted
      */
-    LossAcceptance(StoreFiles view, int bucketId, LongConsumer bytesRead, Consumer<String> problems)
+    LossPlanner(StoreFiles view, int bucketId, LongConsumer bytesRead, Consumer<String> problems)
             throws IOException {
         this.view = view;
         this.problems = problems;
@@ -83,10 +82,9 @@ final class LossAcceptance implements LogWalk.Listener {
         }
         view.partitionIds(bucketId).forEach(this::endLog);
         placed.forEach(this::addVersions);
-        for (Hole head : heads) {
-            if (leftBytes(head)
-                    < 0) { // a replica's checkpoint did not name partitions without a confirmed
-                // entry
+        for (SegmentHole head : checkpointHoles) {
+            // Possible if a replica's checkpoint omitted partitions without a committed entry.
+            if (leftBytes(head) < 0) {
                 problems.accept(
                         "cannot accept the loss: not enough space in the segment for the checkpoint"
                                 + " frame of "
@@ -98,8 +96,9 @@ final class LossAcceptance implements LogWalk.Listener {
 
     private void read(SegmentFile file, LongConsumer bytesRead) throws IOException {
         SegmentId id = file.id();
-        Hole.Segment segment =
-                new Hole.Segment(file, view.headerDamage(id) == null ? view.header(id) : null);
+        SegmentHole.Segment segment =
+                new SegmentHole.Segment(
+                        file, view.headerDamage(id) == null ? view.header(id) : null);
         walk.positions().stream()
                 .filter(position -> position.lastLogIndex() > 0)
                 .forEach(position -> segment.partitionsBegun.add(position.partitionId()));
@@ -120,7 +119,7 @@ final class LossAcceptance implements LogWalk.Listener {
                             id.segmentNumber(), SegmentHeader.LENGTH_BYTES, end, "missing", null));
         }
         if (!segment.holes.isEmpty()) {
-            knownVersions.read(
+            lostVersions.read(
                     new IndexCheck(view.device(), SegmentId.bucketDirectory(id.bucketId())),
                     segment);
         }
@@ -128,12 +127,13 @@ final class LossAcceptance implements LogWalk.Listener {
 
     @Override
     public void onDamage(DamagedRange damage) {
-        Hole.Segment segment = segments.getLast();
-        Hole hole = new Hole(segment, ByteRange.of(damage, segment.file), damage.entry());
+        SegmentHole.Segment segment = segments.getLast();
+        SegmentHole hole =
+                new SegmentHole(segment, ByteRange.of(damage, segment.file), damage.entry());
         segment.holes.add(hole);
         holes.put(damage, hole);
         if (hole.hasCheckpoint()) {
-            heads.add(hole);
+            checkpointHoles.add(hole);
         }
     }
 
@@ -153,7 +153,7 @@ final class LossAcceptance implements LogWalk.Listener {
         }
     }
 
-    private List<Hole> holesOf(List<DamagedRange> damages) {
+    private List<SegmentHole> holesOf(List<DamagedRange> damages) {
         return damages.stream().map(damage -> Objects.requireNonNull(holes.get(damage))).toList();
     }
 
@@ -171,15 +171,15 @@ final class LossAcceptance implements LogWalk.Listener {
                 List.of());
     }
 
-    /** Accepts the entries that may be lost after the last one of a partition. */
+    /** Accepts the entries that may have been lost after a partition's last surviving entry. */
     private void endLog(int id) {
         Position last = walk.positionOf(id);
-        List<Hole> since = new ArrayList<>();
-        for (Hole hole : holesOf(walk.doubtsOf(id))) {
+        List<SegmentHole> since = new ArrayList<>();
+        for (SegmentHole hole : holesOf(walk.doubtsOf(id))) {
             since.add(hole);
             DamagedRange.Header entry = hole.entry;
             if (entry != null && entry.lastLogIndex() > last.lastLogIndex()) {
-                // Its header tells exactly what there was up to here.
+                // The frame's header shows exactly which entries existed up to here.
                 long end = entry.endSequence();
                 boolean hasPlace =
                         place(
@@ -202,17 +202,17 @@ final class LossAcceptance implements LogWalk.Listener {
         long empty = FrameEncoder.lengthOfEmpty();
         long entries =
                 since.stream()
-                        .mapToLong(hole -> longestBytes(hole) / empty + lostNumbers(hole))
+                        .mapToLong(hole -> maxLostBytes(hole) / empty + lostNumbers(hole))
                         .sum();
         long events =
                 since.stream()
                         .mapToLong(hole ->
-                                (longestBytes(hole) - empty) / Hole.SHORTEST_EVENT_BYTES
+                                (maxLostBytes(hole) - empty) / SegmentHole.SHORTEST_EVENT_BYTES
                                         + lostNumbers(hole))
                         .sum();
         if (entries > 0) {
             endLosses.add(
-                    new Hole.Loss(
+                    new SegmentHole.Loss(
                             lostAfter(
                                     last,
                                     last.lastLogIndex() + entries,
@@ -221,9 +221,9 @@ final class LossAcceptance implements LogWalk.Listener {
         }
     }
 
-    /** Most bytes that frames may have had in a hole. */
-    private long longestBytes(Hole hole) {
-        // A gone frame stands for entries whose room lies anywhere behind it.
+    /** Returns an upper bound of the bytes that the frames lost in a hole may have covered. */
+    private long maxLostBytes(SegmentHole hole) {
+        // A GONE frame stands for entries whose original bytes may lie anywhere after it.
         boolean mayBeGone =
                 hole.segment.file.hasSuccessor()
                         && view.meta().features().contains(Features.EXPIRED);
@@ -235,25 +235,27 @@ final class LossAcceptance implements LogWalk.Listener {
     }
 
     /**
-     * Most numbers that lost frames of an earlier repair may have stood for in a hole. If no header
-     * tells, the length of all segments is the limit: all of it was in one of them before.
+     * Returns an upper bound of the sequences that earlier LOST frames in a hole stood for. Without
+     * a segment header, the bound is the capacity of all segments, where those events once were.
      */
-    private long lostNumbers(Hole hole) {
+    private long lostNumbers(SegmentHole hole) {
         SegmentHeader header = hole.segment.header;
         return header != null
                 ? header.lostNumbers()
-                : segments.size() * view.meta().segmentSizeBytes() / Hole.SHORTEST_EVENT_BYTES;
+                : segments.size()
+                        * view.meta().segmentSizeBytes()
+                        / SegmentHole.SHORTEST_EVENT_BYTES;
     }
 
-    /** Puts a loss into the first of these holes that has room; returns whether there is one. */
-    private boolean place(LostEntries entries, List<Hole> candidates) {
-        Hole.Loss loss = new Hole.Loss(entries);
-        // A hole with a header is of no use to other partitions.
-        Optional<Hole> first =
+    /** Assigns a loss to the first candidate hole with enough space; returns false if none has. */
+    private boolean place(LostEntries entries, List<SegmentHole> candidates) {
+        SegmentHole.Loss loss = new SegmentHole.Loss(entries);
+        // Prefer a hole with a readable header, which no other partition can use.
+        Optional<SegmentHole> first =
                 Stream.concat(
                                 candidates.stream().filter(hole -> hole.entry != null),
                                 candidates.stream())
-                        .filter(hole -> hasRoom(hole, loss))
+                        .filter(hole -> hasSpace(hole, loss))
                         .findFirst();
         first.ifPresent(hole -> {
             hole.losses.add(loss);
@@ -262,12 +264,14 @@ final class LossAcceptance implements LogWalk.Listener {
         return first.isPresent();
     }
 
-    /** Whether a loss fits into a hole, and the checkpoints that it lengthens into theirs. */
-    private boolean hasRoom(Hole hole, Hole.Loss loss) {
+    /**
+     * Returns true if the loss fits in the hole, and the checkpoints that it enlarges still fit.
+     */
+    private boolean hasSpace(SegmentHole hole, SegmentHole.Loss loss) {
         hole.losses.add(loss);
         boolean fits =
                 leftBytes(hole) >= 0
-                        && heads.stream()
+                        && checkpointHoles.stream()
                                 .filter(head ->
                                         !head.segment.partitionsBegun.contains(
                                                 loss.entries.partitionId()))
@@ -276,15 +280,15 @@ final class LossAcceptance implements LogWalk.Listener {
         return fits;
     }
 
-    long leftBytes(Hole hole) {
+    long leftBytes(SegmentHole hole) {
         return hole.leftBytes(hole.hasCheckpoint() ? partitionsBefore(hole.segment).size() : 0);
     }
 
-    /** Partitions with entries before a segment, lost ones too: its checkpoint has to name them. */
-    Set<Integer> partitionsBefore(Hole.Segment segment) {
+    /** Returns the partitions that a segment's checkpoint must list, counting lost entries too. */
+    Set<Integer> partitionsBefore(SegmentHole.Segment segment) {
         Set<Integer> partitions = new TreeSet<>(segment.partitionsBegun);
-        for (Hole.Segment earlier : segments.subList(0, segments.indexOf(segment))) {
-            for (Hole hole : earlier.holes) {
+        for (SegmentHole.Segment earlier : segments.subList(0, segments.indexOf(segment))) {
+            for (SegmentHole hole : earlier.holes) {
                 hole.losses.forEach(loss -> partitions.add(loss.entries.partitionId()));
                 if (hole.entry != null) {
                     partitions.add(hole.entry.partitionId());
@@ -294,28 +298,28 @@ final class LossAcceptance implements LogWalk.Listener {
         return partitions;
     }
 
-    /** Adds the lost versions, when all losses have holes; the frame may move to a larger one. */
-    private void addVersions(Hole.Loss loss, List<Hole> candidates) {
-        List<Versions> versions = knownVersions.of(loss.entries);
+    /** Adds the lost versions once all losses are placed; the frame may move to a larger hole. */
+    private void addVersions(SegmentHole.Loss loss, List<SegmentHole> candidates) {
+        List<Versions> versions = lostVersions.of(loss.entries);
         if (versions.isEmpty()) {
             return;
         }
         long needed =
                 loss.entries.withVersions(versions).lengthBytes() - loss.entries.lengthBytes();
-        Hole held =
+        SegmentHole held =
                 candidates.stream()
                         .filter(hole -> hole.losses.contains(loss))
                         .findFirst()
                         .orElseThrow();
         held.losses.remove(loss);
-        Hole best =
+        SegmentHole best =
                 candidates.stream()
-                        .filter(hole -> hasRoom(hole, loss))
+                        .filter(hole -> hasSpace(hole, loss))
                         .max(
-                                Comparator.comparing((Hole hole) ->
+                                Comparator.comparing((SegmentHole hole) ->
                                                 leftBytes(hole) - loss.entries.lengthBytes()
                                                                 >= needed
-                                                        && knownVersions.isIn(hole, loss.entries))
+                                                        && lostVersions.isIn(hole, loss.entries))
                                         .thenComparing(this::leftBytes))
                         .orElse(held);
         loss.take(versions, leftBytes(best));

@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.LongConsumer;
 
-/** Names of streams that are known only by their key in the indexes, from existing events. */
-final class StreamNames {
+/** Resolves the stream keys in indexes to stream ids, by scanning the surviving events. */
+final class StreamNameResolver {
     private final Map<StreamKey, String> names = new HashMap<>();
 
-    /** Looks for the streams with these keys in a bucket. */
-    StreamNames(StoreFiles store, int bucketId, Collection<StreamKey> keys, LongConsumer bytesRead)
+    StreamNameResolver(
+            StoreFiles store, int bucketId, Collection<StreamKey> keys, LongConsumer bytesRead)
             throws IOException {
         Set<StreamKey> left = new HashSet<>(keys);
         for (SegmentFile segment : store.segments(bucketId)) {
@@ -51,7 +51,7 @@ final class StreamNames {
         }
     }
 
-    /** The stream's name in quotes, or else its key. */
+    /** Returns the stream id in quotes, or a description with the key if the id is unknown. */
     String nameOf(StreamKey key) {
         return names.getOrDefault(
                 key, "with unknown name, key %016x%016x,".formatted(key.high(), key.low()));

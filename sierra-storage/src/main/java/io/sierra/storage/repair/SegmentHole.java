@@ -13,35 +13,35 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Bytes of a segment that are given up, and the entries that frames in there will stand for. */
-final class Hole {
-    /** The shortest event: one byte of stream id, and nothing else. */
+/** A corrupt range of a segment that no backup can fill, and the losses to record in it. */
+final class SegmentHole {
+    /** The size of the smallest event: a one-byte stream id and nothing else. */
     static final long SHORTEST_EVENT_BYTES = 45;
 
     final Segment segment;
 
-    /** Without an end if that may be chosen. */
+    /** The hole's bytes; open-ended if the repair may choose where the segment ends. */
     final ByteRange range;
 
-    /** The only entry that was in it, if its header tells. */
+    /** The header of the only entry that was in the hole, or null if no header is readable. */
     final DamagedRange.@Nullable Header entry;
 
-    /** Losses that frames here will stand for. */
+    /** The losses whose LOST frames will be written into this hole. */
     final List<Loss> losses = new ArrayList<>();
 
-    /** A segment that may have holes. */
+    /** A segment and its holes, if any. */
     static final class Segment {
         final SegmentFile file;
 
-        /** Null if it is damaged or missing. */
+        /** The segment's header, or null if it is corrupt or missing. */
         final @Nullable SegmentHeader header;
 
-        /** Partitions with entries that are left before the segment. */
+        /** The partitions that have surviving entries before this segment. */
         final Set<Integer> partitionsBegun = new TreeSet<>();
 
-        final List<Hole> holes = new ArrayList<>();
+        final List<SegmentHole> holes = new ArrayList<>();
 
-        /** Exclusive end of the frames, as far as they are there. */
+        /** The exclusive end offset of the frames that still exist. */
         long framesEnd;
 
         boolean hasTornTail;
@@ -52,29 +52,26 @@ final class Hole {
         }
     }
 
-    /** Entries of a partition that are given up, as the frame that stands for them will tell it. */
+    /** A range of a partition's entries to accept as lost, as its LOST frame will record it. */
     static final class Loss {
-        /** The entries, with the versions that the frame has room for. */
+        /** The entries, with as many stream versions as fit in the frame. */
         LostEntries entries;
 
-        /** Versions that are known to be lost but that the frame has no room for. */
+        /** Versions that are known to be lost but do not fit in the frame. */
         List<Versions> forgotten = List.of();
 
         Loss(LostEntries entries) {
             this.entries = entries;
         }
 
-        /**
-         * Takes as many versions as fit. The last ones of a stream stay: it must not give them
-         * again.
-         */
-        void take(List<Versions> known, long roomBytes) {
-            int count = entries.withVersions(known).versionsThatFit(roomBytes);
+        /** Records as many versions as fit, preferring the last ones, which must not be reused. */
+        void take(List<Versions> known, long availableBytes) {
+            int count = entries.withVersions(known).versionsThatFit(availableBytes);
             entries = entries.withVersions(known.subList(known.size() - count, known.size()));
             forgotten = List.copyOf(known.subList(0, known.size() - count));
         }
 
-        /** Whether stream and version of each of its events are known. */
+        /** Returns true if the stream and version of every lost event are known. */
         boolean areVersionsKnown() {
             return Stream.concat(entries.versions().stream(), forgotten.stream())
                             .mapToLong(Versions::count)
@@ -83,7 +80,7 @@ final class Hole {
         }
     }
 
-    Hole(Segment segment, ByteRange range, DamagedRange.@Nullable Header entry) {
+    SegmentHole(Segment segment, ByteRange range, DamagedRange.@Nullable Header entry) {
         this.segment = segment;
         this.range =
                 new ByteRange(
@@ -92,15 +89,15 @@ final class Hole {
         this.entry = entry;
     }
 
-    /** Whether the segment's checkpoint was in it. */
+    /** Returns true if the segment's checkpoint was in this hole. */
     boolean hasCheckpoint() {
         return range.start() == SegmentHeader.LENGTH_BYTES;
     }
 
     /**
-     * Bytes that are left after the frames that will be here; negative if these have no room.
+     * Returns the bytes left after the planned frames, which is negative if they do not fit.
      *
-     * @param positions in the checkpoint, if the segment's was here
+     * @param positions the number of positions in the checkpoint, if the hole must hold it
      */
     long leftBytes(int positions) {
         long checkpoint = hasCheckpoint() ? FrameEncoder.lengthOfCheckpoint(positions) : 0;

@@ -24,42 +24,41 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment beside a copy in which other events may have expired. A gone frame stands for entries
- * whose room lies anywhere behind it, so bytes of the two cannot be mixed: the copy takes the place
- * of all frames up to some offset. What it brings back expires again at the next start.
+ * Repairs a segment from a copy that may have been compacted differently. A GONE frame stands for
+ * entries whose original bytes may lie anywhere after it, so bytes of the two cannot be mixed: the
+ * copy replaces all frames up to some offset. Events that this revives expire again at startup.
  *
- * <p>A copy that was made while the segment was open may end within a run of gone entries. Its last
- * entry of that partition then becomes a gone frame for the rest of the run.
+ * <p>A copy made while the segment was open may end within a run of expired entries. The copy's
+ * last entry of that partition then becomes a GONE frame for the rest of the run.
  */
-final class RewrittenSegment {
+final class CompactedSegmentMerger {
     private final SegmentId id;
 
     /** Exclusive end of the frames that the copy replaces. */
     private final long end;
 
-    /**
-     * Ends by their starts: frames of the segment that stay, since the copy may lack an erasure.
-     */
+    /** The segment's frames to keep because the copy may lack an erasure: start to end offset. */
     private final NavigableMap<Long, Long> kept = new TreeMap<>();
 
-    /** Place of the last entry before the end that both have, by partition. */
+    /** By partition, the offset of the last entry before {@link #end} that both have. */
     private final Map<Integer, Long> lastCommon = new HashMap<>();
 
-    /** Position after the segment's last gone frame before the end, by partition. */
+    /** By partition, the position after the segment's last GONE frame before {@link #end}. */
     private final Map<Integer, Position> afterGone = new HashMap<>();
 
-    /** Position before the segment's first entry after the end, unless damage comes first. */
+    /** By partition, the position before the next entry after {@link #end}, barring corruption. */
     private final Map<Integer, Position> beforeNext = new HashMap<>();
 
     private boolean isDamagedAfterEnd;
     private boolean isSameLog = true;
     private boolean reachesEndOfCopy;
 
-    /** Whether the segment has events where the copy has no entry. */
+    /** True if the segment has events where the copy has no entry. */
     private boolean hasExpiredLess;
 
-    /** Compares the two, and closes them. */
-    RewrittenSegment(FrameWalk file, FrameWalk copy, long copyEnd, long end) throws IOException {
+    /** Compares the segment with the copy, and closes both walks. */
+    CompactedSegmentMerger(FrameWalk file, FrameWalk copy, long copyEnd, long end)
+            throws IOException {
         this.id = file.frame().segment();
         this.end = end;
         try (file;
@@ -72,9 +71,9 @@ final class RewrittenSegment {
                     continue;
                 }
                 FrameReader ours = file.frame();
-                boolean isThere =
+                boolean copyHasFrame =
                         ours.fileOffset() < copyEnd && copy.from(ours.fileOffset()).nextIfValid();
-                if (isThere) {
+                if (copyHasFrame) {
                     compare(ours, copy.frame());
                 } else if (ours.kind().hasEvents() && ours.fileOffset() < copyEnd) {
                     hasExpiredLess = true;
@@ -153,7 +152,7 @@ final class RewrittenSegment {
     }
 
     /**
-     * Whether the two have the same entries wherever both tell, and the segment is not shorter.
+     * Returns true if the entries match wherever both have one, and the segment is not shorter.
      *
      * @param isCopyRewritten whether the copy may lack events that the segment has
      */
@@ -162,12 +161,13 @@ final class RewrittenSegment {
     }
 
     /**
-     * Gone frames for the runs that go on after the end; closes the copy.
+     * Builds GONE frames for the expired runs that continue after {@link #end}; closes the copy.
      *
-     * @param next positions at the segment's end, as far as they are known
-     * @return null if no frame of the copy ends there
+     * @param next the positions at the segment's end, as far as they are known
+     * @return null if no frame of the copy ends at {@link #end}
      */
-    @Nullable List<Patch> restOfRuns(FrameWalk copy, List<Position> next) throws IOException {
+    @Nullable List<SegmentPatch> restOfRuns(FrameWalk copy, List<Position> next)
+            throws IOException {
         if (!isDamagedAfterEnd) {
             next.stream()
                     .filter(position -> !position.damaged())
@@ -184,7 +184,7 @@ final class RewrittenSegment {
             if (copy.fileOffset() != end) {
                 return null;
             }
-            List<Patch> patches = new ArrayList<>();
+            List<SegmentPatch> patches = new ArrayList<>();
             for (Map.Entry<Integer, Long> last : lastEntries.entrySet()) {
                 Position after =
                         beforeNext.getOrDefault(last.getKey(), afterGone.get(last.getKey()));
@@ -200,7 +200,7 @@ final class RewrittenSegment {
         }
     }
 
-    private Patch goneUpTo(Position after, FrameReader first) {
+    private SegmentPatch goneUpTo(Position after, FrameReader first) {
         LostEntries run =
                 new LostEntries(
                         first.partitionId(),
@@ -220,10 +220,11 @@ final class RewrittenSegment {
                                 id, first.fileOffset(), first.durableEnd(), first.watermark()),
                         run,
                         bytes.capacity());
-        return Patch.of(bytes.rewind(), first.fileOffset(), Patch.Source.Nowhere.MARK);
+        return SegmentPatch.of(
+                bytes.rewind(), first.fileOffset(), SegmentPatch.Source.Generated.MARK);
     }
 
-    /** Last version of each stream in an entry: any of them may have no later event. */
+    /** Returns each stream's last version in an entry, since the stream may have no later event. */
     private static List<LostEntries.Versions> lastVersionsIn(FrameReader entry) {
         if (entry.kind() == FrameKind.GONE) {
             return entry.lostVersions();
@@ -238,8 +239,8 @@ final class RewrittenSegment {
         return List.copyOf(last.values());
     }
 
-    /** The bytes of the copy, but for the frames that stay. */
-    Patch.Bytes bytesOf(Patch.Bytes copy, Device store) {
+    /** Returns the copy's bytes, overlaid with the segment's frames in {@link #kept}. */
+    SegmentPatch.Bytes bytesOf(SegmentPatch.Bytes copy, Device store) {
         return (target, fileOffset) -> {
             ByteBuffer all = target.slice();
             long to = fileOffset + target.remaining();

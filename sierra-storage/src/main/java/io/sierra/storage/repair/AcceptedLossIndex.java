@@ -11,15 +11,15 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Entries of a bucket whose loss was accepted earlier: no older copy brings them back. */
-final class GivenUpEntries {
-    /** Last log index by first log index, by partition. */
+/** The log entries of a bucket that an earlier repair accepted as lost, which must stay lost. */
+final class AcceptedLossIndex {
+    /** By partition, the lost ranges of log indexes: first index to last index. */
     private final Map<Integer, NavigableMap<Long, Long>> indexes = new HashMap<>();
 
     private boolean isComplete = true;
 
-    /** Reads the segments whose headers tell of a loss. */
-    GivenUpEntries(StoreFiles view, int bucketId) throws IOException {
+    /** Reads the segments whose headers record an accepted loss. */
+    AcceptedLossIndex(StoreFiles view, int bucketId) throws IOException {
         for (SegmentFile segment : view.segments(bucketId)) {
             if (segment.hasFrames()
                     && view.headerDamage(segment.id()) == null
@@ -31,7 +31,7 @@ final class GivenUpEntries {
         }
     }
 
-    /** Returns the numbers that the segment's lost frames stand for. */
+    /** Returns how many sequences or log indexes the segment's LOST frames stand for. */
     private long read(FrameWalk frames) throws IOException {
         long numbers = 0;
         try (frames) {
@@ -50,7 +50,7 @@ final class GivenUpEntries {
         return numbers;
     }
 
-    /** Whether all of them are known: no lost frame is damaged. */
+    /** Returns true if all accepted losses are known, because no LOST frame is corrupt. */
     boolean isComplete() {
         return isComplete;
     }
@@ -59,7 +59,7 @@ final class GivenUpEntries {
         return indexes.isEmpty();
     }
 
-    /** Whether the entry in a frame is among them. */
+    /** Returns true if the entry was accepted as lost. */
     boolean contains(FrameReader entry) {
         NavigableMap<Long, Long> lost = indexes.get(entry.partitionId());
         Map.Entry<Long, Long> before = lost == null ? null : lost.floorEntry(entry.logIndex());

@@ -8,21 +8,18 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Expected contents of a segment's index, by the confirmed entries in its frames. Events that do
- * not follow the one before in their stream are noted.
- */
-final class SegmentContents implements EventSink {
+/** Builds a segment's expected index from its committed entries, and finds duplicate versions. */
+final class ExpectedIndexBuilder implements EventSink {
     private final ScannedIndex index;
-    private final List<VersionAgain> again = new ArrayList<>();
+    private final List<DuplicateVersion> duplicates = new ArrayList<>();
     private boolean fits = true;
     private long events;
     private long lostEvents;
 
-    /** A version that its stream has had already. */
-    private record VersionAgain(Event event, long expected) {}
+    /** An event whose version its stream has already used. */
+    private record DuplicateVersion(Event event, long expected) {}
 
-    SegmentContents(ScannedIndex index) {
+    ExpectedIndexBuilder(ScannedIndex index) {
         this.index = index;
     }
 
@@ -46,19 +43,18 @@ final class SegmentContents implements EventSink {
             return;
         }
         fits = false;
-        // Missing versions are told when all is known.
-        boolean isAgain = event.streamVersion() < expected;
-        if (isAgain && again.size() < IndexComparison.MAX_REPORTED_STREAMS) {
-            again.add(new VersionAgain(event, expected));
+        // Missing versions are reported later, across all segments.
+        boolean isDuplicate = event.streamVersion() < expected;
+        if (isDuplicate && duplicates.size() < IndexComparison.MAX_REPORTED_STREAMS) {
+            duplicates.add(new DuplicateVersion(event, expected));
         }
     }
 
-    /** The index of the events so far. */
     ScannedIndex index() {
         return index;
     }
 
-    /** Whether all versions follow each other. */
+    /** Returns true if the versions of every stream are consecutive. */
     boolean fits() {
         return fits;
     }
@@ -67,16 +63,15 @@ final class SegmentContents implements EventSink {
         return events;
     }
 
-    /** Number of events that are lost for good. */
+    /** Returns the number of events that have expired or were accepted as lost. */
     long lostEvents() {
         return lostEvents;
     }
 
-    /** Reports the versions that were repeated. */
-    void report(IndexComparison indexes) throws IOException {
-        for (VersionAgain version : again) {
+    void reportDuplicates(IndexComparison indexes) throws IOException {
+        for (DuplicateVersion version : duplicates) {
             Event event = version.event();
-            indexes.reportAgain(
+            indexes.reportDuplicateVersion(
                     new StreamKey(event.streamKeyHigh(), event.streamKeyLow()),
                     index.segmentNumber(),
                     event.frameFileOffset(),

@@ -28,13 +28,13 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Contents of a backup's copy of a segment, as a walk has seen them. */
-final class CopyContents implements LogWalk.Listener {
+/** Scans a backup's copy of a segment to validate it and see which corrupt ranges it can fill. */
+final class BackupCopyScan implements LogWalk.Listener {
     private final LogWalk walk;
-    private final GivenUpEntries givenUp;
+    private final AcceptedLossIndex acceptedLosses;
 
-    /** Parts of the segment that its bytes are wanted for, by their start. */
-    private final NavigableMap<Long, Wanted> wanted = new TreeMap<>();
+    /** The store's corrupt ranges that the copy should fill, by start offset. */
+    private final NavigableMap<Long, RangeContents> requested = new TreeMap<>();
 
     private final Set<Long> bounds = new HashSet<>(List.of(0L));
     private @Nullable List<Position> checkpoint;
@@ -43,30 +43,30 @@ final class CopyContents implements LogWalk.Listener {
     @Nullable SegmentHeader header;
     long lastFrameStart;
 
-    /** Time of its last rewrite; 0 if there was none. */
+    /** The time of the copy's last compaction, or 0 if there was none. */
     long erasedNanos;
 
-    /** Whether events have expired in it. */
+    /** True if the copy has expired events. */
     boolean hasExpired;
 
-    /** Whether more may have followed, as the last frame is no durable end. */
+    /** True if the last frame is a log entry, not a durable end, so that more may have followed. */
     boolean endsWithEntry;
 
-    /** What the copy has in a damaged part of the segment. */
-    static final class Wanted {
+    /** The contents of the copy in one corrupt range of the segment. */
+    static final class RangeContents {
         final ByteRange range;
         final List<Loss> events = new ArrayList<>();
 
-        /** Events that lost frames stand for. */
+        /** The events that LOST frames in the range stand for. */
         final List<Loss> lost = new ArrayList<>();
 
-        /** Bytes of entries that the store has given up since. */
+        /** The byte ranges of entries that the store has since accepted as lost. */
         final List<ByteRange> dropped = new ArrayList<>();
 
-        /** Place of each partition's last item in {@link #events}. */
+        /** The index of each partition's last element in {@link #events}. */
         private final Map<Integer, Integer> lastEvents = new HashMap<>();
 
-        private Wanted(ByteRange range) {
+        private RangeContents(ByteRange range) {
             this.range = range;
         }
 
@@ -98,27 +98,23 @@ final class CopyContents implements LogWalk.Listener {
                             Math.min(end, range.end())));
         }
 
-        private boolean hasRoomForFillers() {
+        private boolean hasSpaceForFillers() {
             return dropped.stream()
                     .allMatch(part -> part.end() - part.start() >= FrameEncoder.lengthOfEmpty());
         }
     }
 
-    /**
-     * Reads all of a copy, and closes its walk.
-     *
-     * @param ranges of the segment that its bytes are wanted for
-     */
-    CopyContents(
+    /** Reads the whole copy and closes it; {@code ranges} are the segment's corrupt ranges. */
+    BackupCopyScan(
             FrameWalk frames,
             DeviceFile file,
             List<Integer> partitionIds,
             List<ByteRange> ranges,
-            GivenUpEntries givenUp)
+            AcceptedLossIndex acceptedLosses)
             throws IOException {
         this.walk = new LogWalk(partitionIds, this);
-        this.givenUp = givenUp;
-        ranges.forEach(range -> wanted.put(range.start(), new Wanted(range)));
+        this.acceptedLosses = acceptedLosses;
+        ranges.forEach(range -> requested.put(range.start(), new RangeContents(range)));
         bounds.add((long) SegmentHeader.LENGTH_BYTES);
         try (frames;
                 file) {
@@ -158,8 +154,9 @@ final class CopyContents implements LogWalk.Listener {
             erasedNanos = frame.erasedNanos();
         }
         hasExpired = hasExpired || hasExpired(frame);
-        Long first = wanted.floorKey(start);
-        for (Wanted part : wanted.subMap(first == null ? start : first, true, end, true).values()) {
+        Long first = requested.floorKey(start);
+        for (RangeContents part :
+                requested.subMap(first == null ? start : first, true, end, true).values()) {
             ByteRange range = part.range;
             if (range.start() == end || range.end() == end) {
                 bounds.add(end);
@@ -169,13 +166,11 @@ final class CopyContents implements LogWalk.Listener {
             }
             boolean isLost = frame.kind() == FrameKind.LOST;
             if (endsWithEntry
-                    ? !isLost && givenUp.contains(frame)
+                    ? !isLost && acceptedLosses.contains(frame)
                     : frame.kind() == FrameKind.DURABLE_END && part.isDroppedUpTo(start)) {
                 part.drop(start, end);
                 bounds.add(
-                        Math.max(
-                                start,
-                                range.start())); // the frames in its place have other lengths
+                        Math.max(start, range.start())); // the fillers have other frame boundaries
                 bounds.add(Math.min(end, range.end()));
             } else if (endsWithEntry) {
                 Loss sequences =
@@ -200,30 +195,30 @@ final class CopyContents implements LogWalk.Listener {
         return isFound;
     }
 
-    /** Events in all wanted parts, by partition. */
+    /** Returns the events in all requested ranges, ordered by partition. */
     List<Loss> events() {
-        return wanted.values().stream()
+        return requested.values().stream()
                 .flatMap(part -> part.events.stream())
                 .sorted(Comparator.comparingInt(Loss::partitionId))
                 .toList();
     }
 
-    /** Whether everything in it is as it was written. */
+    /** Returns true if the copy has no corruption. */
     boolean isWhole() {
         return isWhole && checkpoint != null;
     }
 
-    /** Those wanted parts at whose start and end frames begin. */
-    List<Wanted> parts() {
-        return wanted.values().stream()
-                .filter(Wanted::hasRoomForFillers)
+    /** Returns the requested ranges that start and end at frame boundaries of the copy. */
+    List<RangeContents> parts() {
+        return requested.values().stream()
+                .filter(RangeContents::hasSpaceForFillers)
                 .filter(part ->
                         bounds.contains(part.range.start())
                                 && (!part.range.hasEnd() || bounds.contains(part.range.end())))
                 .toList();
     }
 
-    /** Whether it begins where a log ends. */
+    /** Returns true if the copy starts exactly where the previous segment's log ends. */
     boolean beginsAt(LogEnd end) {
         Map<Integer, Position> before = new HashMap<>();
         end.positions().forEach(position -> before.put(position.partitionId(), position));
@@ -244,7 +239,7 @@ final class CopyContents implements LogWalk.Listener {
                 && Objects.requireNonNull(header).previousDataEnd() == end.fileOffset();
     }
 
-    /** Whether the logs end as the next segment's checkpoint says, where that is to be trusted. */
+    /** Returns true if the logs end at the next checkpoint's positions, except for corrupt ones. */
     boolean endsAt(List<Position> positions) {
         return positions.stream().allMatch(position -> position.damaged() || walk.fits(position));
     }

@@ -13,30 +13,30 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Events in damaged frames, as far as good index files know them. */
-final class KnownVersions {
+/** Recovers the stream versions of the events in corrupt frames from intact index files. */
+final class LostVersionLookup {
     private static final Comparator<Versions> BY_STREAM =
             Comparator.comparingLong(Versions::keyHigh)
                     .thenComparingLong(Versions::keyLow)
                     .thenComparingLong(Versions::firstVersion);
 
-    /** By partition and sequence of the frame's first event. */
-    private final Map<Integer, NavigableMap<Long, KnownFrame>> frames = new HashMap<>();
+    /** The corrupt frames, by partition and by the sequence of their first event. */
+    private final Map<Integer, NavigableMap<Long, IndexedFrame>> frames = new HashMap<>();
 
-    /** A frame: its partition, its first sequence, its place, and the versions in it. */
-    private record KnownFrame(
+    /** A corrupt frame as the index describes it. */
+    private record IndexedFrame(
             int partitionId,
             long firstSequence,
             int segment,
             long fileOffset,
             List<Versions> versions) {}
 
-    /** Reads what the index of a segment knows of its holes. */
-    void read(IndexCheck indexes, Hole.Segment damaged) throws IOException {
+    /** Reads the index entries that point into a segment's holes. */
+    void read(IndexCheck indexes, SegmentHole.Segment damaged) throws IOException {
         int segment = damaged.file.id().segmentNumber();
         NavigableMap<Long, ByteRange> holes = new TreeMap<>();
         damaged.holes.forEach(hole -> holes.put(hole.range.start(), hole.range));
-        Map<Long, KnownFrame> found = new HashMap<>();
+        Map<Long, IndexedFrame> found = new HashMap<>();
         indexes.showSegment(
                 segment,
                 (_, partitionId, sequence, offset) -> {
@@ -44,7 +44,7 @@ final class KnownVersions {
                     if (hole != null && hole.getValue().contains(offset)) {
                         found.putIfAbsent(
                                 offset,
-                                new KnownFrame(
+                                new IndexedFrame(
                                         (int) partitionId,
                                         sequence,
                                         segment,
@@ -53,32 +53,32 @@ final class KnownVersions {
                     }
                 },
                 (keyHigh, keyLow, version, offset) -> {
-                    KnownFrame frame = found.get(offset);
+                    IndexedFrame frame = found.get(offset);
                     if (frame != null) {
                         frame.versions().add(new Versions(keyHigh, keyLow, version, 1));
                     }
                 });
-        for (KnownFrame frame : found.values()) {
+        for (IndexedFrame frame : found.values()) {
             frames.computeIfAbsent(frame.partitionId(), _ -> new TreeMap<>())
                     .put(frame.firstSequence(), frame);
         }
     }
 
-    private Collection<KnownFrame> framesOf(LostEntries lost) {
+    private Collection<IndexedFrame> framesOf(LostEntries lost) {
         return frames.getOrDefault(lost.partitionId(), new TreeMap<>())
                 .subMap(lost.firstSequence(), lost.endSequence())
                 .values();
     }
 
-    /** Whether some of these entries are known to have been in a hole. */
-    boolean isIn(Hole hole, LostEntries lost) {
+    /** Returns true if the index places some of the lost entries in this hole. */
+    boolean isIn(SegmentHole hole, LostEntries lost) {
         return framesOf(lost).stream()
                 .anyMatch(frame ->
                         frame.segment() == hole.segment.file.id().segmentNumber()
                                 && hole.range.contains(frame.fileOffset()));
     }
 
-    /** Versions that are known to be among these entries, those of a stream together. */
+    /** Returns the known versions in the lost entries, merged into ranges by stream. */
     List<Versions> of(LostEntries lost) {
         List<Versions> versions = new ArrayList<>();
         framesOf(lost).forEach(frame -> versions.addAll(frame.versions()));

@@ -12,37 +12,34 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Follows the expired events of a bucket, and the orders that account for them. */
-final class GoneEvents {
-    /**
-     * Numbers of expired events in the frames of this segment that are not confirmed, by offset.
-     */
-    private final Map<Long, Long> unconfirmed = new HashMap<>();
+/** Tracks the expired events of a bucket, and the tombstones that account for them. */
+final class ExpiryTracker {
+    /** The expired event count of each uncommitted frame in the current segment, by offset. */
+    private final Map<Long, Long> uncommitted = new HashMap<>();
 
-    /** {@link FrameLocation} of a partition's first gone frame after its last order to expire. */
-    private final Map<Integer, Long> unordered = new TreeMap<>();
+    /** By partition, the location of the first GONE frame after the last expiry tombstone. */
+    private final Map<Integer, Long> withoutTombstone = new TreeMap<>();
 
-    /** Sequence of each partition's last order to expire. */
-    private final Map<Integer, Long> lastOrders = new HashMap<>();
+    /** The sequence of each partition's last expiry tombstone. */
+    private final Map<Integer, Long> lastTombstones = new HashMap<>();
 
-    /** Segments with gone frames or trims. */
+    /** Segments with GONE frames or trims. */
     private final BitSet withSurplusEntries = new BitSet();
 
-    /** Segments with keys in their index that stand for no live event. */
+    /** Segments whose index has stream keys without a live event. */
     private final BitSet withDeadKeys = new BitSet();
 
-    /** Time of its last rewrite, by segment, as the file that was read tells. */
+    /** The time of each segment's last compaction, according to the file that was read. */
     private final Map<Integer, Long> rewriteNanos = new HashMap<>();
 
     private long count;
     private long marked;
 
-    /** Takes the next valid frame. */
     void onFrame(FrameReader frame) {
         int segment = frame.segment().segmentNumber();
         long events = 0;
         if (frame.kind() == FrameKind.CHECKPOINT) {
-            unconfirmed.clear();
+            uncommitted.clear();
             rewriteNanos.put(segment, frame.erasedNanos());
         } else if (frame.kind() == FrameKind.GONE) {
             withSurplusEntries.set(segment);
@@ -55,65 +52,62 @@ final class GoneEvents {
         }
         if (events > 0) {
             withDeadKeys.set(segment);
-            unconfirmed.put(frame.fileOffset(), events);
+            uncommitted.put(frame.fileOffset(), events);
         }
     }
 
-    /** Takes an entry that stays in its log. */
+    /** Processes a log entry once it is known to be committed. */
     void onConfirmed(int partitionId, UnconfirmedEntry entry) {
-        Long events = unconfirmed.isEmpty() ? null : unconfirmed.remove(entry.fileOffset());
-        Erasure order = entry.erasure();
+        Long events = uncommitted.isEmpty() ? null : uncommitted.remove(entry.fileOffset());
+        Erasure tombstone = entry.erasure();
         if (events != null) {
             count += events;
             if (entry.lost() == null) {
                 marked += events;
             } else {
-                unordered.putIfAbsent(
+                withoutTombstone.putIfAbsent(
                         partitionId, FrameLocation.pack(entry.segmentNumber(), entry.fileOffset()));
             }
-        } else if (order != null && order.expiry() != null) {
-            unordered.remove(partitionId);
-            lastOrders.put(partitionId, entry.firstSequence());
+        } else if (tombstone != null && tombstone.expiry() != null) {
+            withoutTombstone.remove(partitionId);
+            lastTombstones.put(partitionId, entry.firstSequence());
             withDeadKeys.set(entry.segmentNumber());
             withSurplusEntries.set(entry.segmentNumber());
         }
     }
 
-    /** Number of expired events. */
     long count() {
         return count;
     }
 
-    /** Number of those that are still in their frames, empty and marked. */
+    /** Returns the number of expired events that remain in their frames as empty markers. */
     long marked() {
         return marked;
     }
 
-    /**
-     * Whether an index of a segment may have optional entries: for expired events, or for trims.
-     */
+    /** Returns true if a segment's index may have optional entries for expired events or trims. */
     boolean mayHaveSurplusEntries(int segment) {
         return withSurplusEntries.get(segment);
     }
 
-    /** Whether a key in the index of a segment may be of no stream with events. */
+    /** Returns true if a segment's index may have a key of a stream without events. */
     boolean mayHaveDeadKeys(int segment) {
         return withDeadKeys.get(segment);
     }
 
-    /** Whether an event has an order to expire behind it. */
+    /** Returns true if an expiry tombstone follows the event in its partition. */
     boolean mayHaveExpired(int partitionId, long sequence) {
-        return sequence < lastOrders.getOrDefault(partitionId, 0L);
+        return sequence < lastTombstones.getOrDefault(partitionId, 0L);
     }
 
-    /** Whether a server has written a segment again since it was read. */
+    /** Returns true if a server has compacted the segment since it was read. */
     boolean isRewritten(StoreFiles files, SegmentId segment) throws IOException {
         Long read = rewriteNanos.get(segment.segmentNumber());
         return read != null && files.erasedNanos(segment) != read;
     }
 
-    /** {@link FrameLocation}s of gone frames without a later order, by partition. */
-    Map<Integer, Long> withoutOrder() {
-        return unordered;
+    /** Returns, by partition, the {@link FrameLocation} of a GONE frame with no later tombstone. */
+    Map<Integer, Long> uncoveredGoneFrames() {
+        return withoutTombstone;
     }
 }

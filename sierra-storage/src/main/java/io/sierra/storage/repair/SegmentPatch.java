@@ -1,0 +1,71 @@
+package io.sierra.storage.repair;
+
+import io.sierra.storage.check.Finding.Loss;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Replacement bytes for the file offsets {@code start} to {@code end} (exclusive) of a segment.
+ *
+ * @param events the events that the bytes restore, by partition
+ * @param givenUp the events that LOST frames in the bytes stand for, accepted before the backup
+ */
+record SegmentPatch(
+        long start, long end, Bytes bytes, Source source, List<Loss> events, List<Loss> givenUp) {
+    sealed interface Source {
+        /** Bytes taken from a backup or derived from the log; {@code name} is for the report. */
+        record Copy(String name) implements Source {}
+
+        /** Bytes that the repair generates because no copy has the data. */
+        enum Generated implements Source {
+            /** Frames that replace discarded data, and are listed in the report. */
+            GIVEN_UP,
+            /** Bookkeeping, such as a header or a filler, which the report omits. */
+            MARK,
+            /** A marker that the rest of the log is unknown. */
+            UNKNOWN_END
+        }
+    }
+
+    /** Supplies the bytes of a patch. */
+    interface Bytes {
+        /** Fills {@code target} with the bytes that start at this offset of the segment. */
+        void read(ByteBuffer target, long fileOffset) throws IOException;
+    }
+
+    SegmentPatch {
+        events = List.copyOf(events);
+        givenUp = List.copyOf(givenUp);
+    }
+
+    /** Creates a patch that restores no events. */
+    SegmentPatch(long start, long end, Bytes bytes, Source source) {
+        this(start, end, bytes, source, List.of(), List.of());
+    }
+
+    /** Creates a patch that writes a whole buffer at the offset {@code start}. */
+    static SegmentPatch of(ByteBuffer bytes, long start, Source source) {
+        return new SegmentPatch(
+                start,
+                start + bytes.capacity(),
+                (target, offset) ->
+                        target.put(bytes.slice((int) (offset - start), target.remaining())),
+                source);
+    }
+
+    static SegmentPatch zeros(long start, long end, Source source) {
+        return new SegmentPatch(
+                start, end, (target, _) -> target.put(new byte[target.remaining()]), source);
+    }
+
+    /** Returns true if the patch records an accepted loss, whether new or from its backup. */
+    boolean isOfAcceptedLoss() {
+        return (source instanceof Source.Generated && source != Source.Generated.UNKNOWN_END)
+                || !givenUp.isEmpty();
+    }
+
+    boolean overlaps(long from, long to) {
+        return start < to && from < end;
+    }
+}
