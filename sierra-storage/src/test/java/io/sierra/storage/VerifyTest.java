@@ -559,7 +559,7 @@ final class VerifyTest {
         appendFrame(1, id, "stream-8", 0);
 
         assertThat(theOnly(verify(), Kind.DATA).problem())
-                .contains("duplicate event ID 0000000000007000800000000000004d");
+                .contains("duplicate event id 0000000000007000800000000000004d");
     }
 
     @Test

@@ -425,7 +425,7 @@ final class IndexComparison implements AutoCloseable {
                         Kind.DATA,
                         other.file(),
                         other.fileOffset(),
-                        "%s at offset %d: duplicate event ID %016x%016x in partition %d: at sequence %d, and at sequence %d in %s at offset %d"
+                        "%s at offset %d: duplicate event id %016x%016x in partition %d: at sequence %d, and at sequence %d in %s at offset %d"
                                 .formatted(
                                         other.file(),
                                         other.fileOffset(),
