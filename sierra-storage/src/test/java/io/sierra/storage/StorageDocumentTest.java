@@ -28,7 +28,7 @@ class StorageDocumentTest {
         "index-format.md, Index header, index.IndexFileHeader",
         "index-format.md, Event id entries, index.EventEntry",
         "index-format.md, Partition and stream entries, index.SeriesEntry",
-        "index-format.md, Catalog header, catalogue.RowFileHeader"
+        "index-format.md, Catalog header, catalogue.CatalogueFileHeader"
     })
     void tableHasTheOffsetsOfTheCode(String page, String heading, String className)
             throws Exception {

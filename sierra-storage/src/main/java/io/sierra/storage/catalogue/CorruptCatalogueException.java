@@ -6,15 +6,15 @@ import java.io.IOException;
 final class CorruptCatalogueException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private final transient RowFileId id;
+    private final transient CatalogueFileId id;
 
-    CorruptCatalogueException(RowFileId id, String problem) {
+    CorruptCatalogueException(CatalogueFileId id, String problem) {
         super("%s: %s".formatted(id.path(), problem));
         this.id = id;
     }
 
     /** The file. */
-    RowFileId id() {
+    CatalogueFileId id() {
         return id;
     }
 }

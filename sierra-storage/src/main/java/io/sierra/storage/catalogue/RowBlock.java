@@ -33,7 +33,7 @@ final class RowBlock {
     }
 
     /** Puts a row; false if there is no room for it. */
-    static boolean put(ByteBuffer block, Row row) {
+    static boolean put(ByteBuffer block, CatalogueRow row) {
         if (block.remaining() < row.lengthBytes()) return false;
         row.putInto(block);
         return true;
@@ -48,7 +48,7 @@ final class RowBlock {
     }
 
     /** Ends a block, ready to be written. */
-    static void seal(ByteBuffer block, RowFileId id, long number) {
+    static void seal(ByteBuffer block, CatalogueFileId id, long number) {
         block.putInt(END_OFFSET, block.position());
         Arrays.fill(block.array(), block.position(), LENGTH, (byte) 0);
         block.position(LENGTH);
@@ -61,7 +61,7 @@ final class RowBlock {
      *
      * @throws CorruptCatalogueException if it is not what was written there
      */
-    static void open(ByteBuffer block, RowFileId id, long number) throws CorruptCatalogueException {
+    static void open(ByteBuffer block, CatalogueFileId id, long number) throws CorruptCatalogueException {
         int end = block.getInt(END_OFFSET);
         if (block.getInt(CHECKSUM_OFFSET) != checksum(block, id, number)
                 || end <= ROWS_OFFSET
@@ -72,15 +72,15 @@ final class RowBlock {
     }
 
     /** The next row, which shares the bytes of the block; null after the last one. */
-    static @Nullable Row next(ByteBuffer block) {
+    static @Nullable CatalogueRow next(ByteBuffer block) {
         if (!block.hasRemaining()) return null;
-        Row row = Row.at(block.array(), block.position());
+        CatalogueRow row = CatalogueRow.at(block.array(), block.position());
         block.position(block.position() + row.lengthBytes());
         return row;
     }
 
     /** Checksum of the whole block, seeded with its place. */
-    private static int checksum(ByteBuffer block, RowFileId id, long number) {
+    private static int checksum(ByteBuffer block, CatalogueFileId id, long number) {
         ByteBuffer place = ByteBuffer.allocate(3 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         place.putLong((long) id.bucketId() << Integer.SIZE | id.firstSegment());
         place.putLong(id.storeId().getLeastSignificantBits() ^ id.lastSegment());

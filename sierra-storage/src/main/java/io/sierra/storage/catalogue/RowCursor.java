@@ -6,5 +6,5 @@ import org.jspecify.annotations.Nullable;
 /** Shows rows in ascending order, no two of the same key. */
 interface RowCursor {
     /** The next row; null at the end. */
-    @Nullable Row next() throws IOException;
+    @Nullable CatalogueRow next() throws IOException;
 }

@@ -17,7 +17,7 @@ enum RowKind {
     /** Name of events in partition {@code number}: how many events have it. */
     NAME(2, 1),
 
-    /** Day in a partition, see {@link Row#day}: how many events are of it. */
+    /** Day in a partition, see {@link CatalogueRow#day}: how many events are of it. */
     DAY(3, 1),
 
     /**
@@ -26,7 +26,7 @@ enum RowKind {
      */
     STREAM(4, 5),
 
-    /** Streams that begin in earlier blocks of the file, and their events: see {@link RowSums}. */
+    /** Streams that begin in earlier blocks of the file, and their events: see {@link PrefixSumBuilder}. */
     SUM(5, 2);
 
     /**
@@ -72,7 +72,7 @@ enum RowKind {
     }
 
     /** Lets a row say, too, what one of the same key says about earlier events. */
-    void addOlder(Row row, Row older) {
+    void addOlder(CatalogueRow row, CatalogueRow older) {
         switch (this) {
             case SEGMENT -> {
                 row.setValue(0, Math.min(row.value(0), older.value(0)));
@@ -89,7 +89,7 @@ enum RowKind {
         }
     }
 
-    private static void add(Row row, Row older, int index) {
+    private static void add(CatalogueRow row, CatalogueRow older, int index) {
         row.setValue(index, row.value(index) + older.value(index));
     }
 }

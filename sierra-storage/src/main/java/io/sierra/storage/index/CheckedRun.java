@@ -44,11 +44,11 @@ public final class CheckedRun {
 
     /** The event entries of the segments that are used. */
     EventCursor events() {
-        return new ChosenEvents(new EventIndexFile(file(IndexKind.EVENT)).cursor(), this::isUsed);
+        return new FilteredEventCursor(new EventIndexFile(file(IndexKind.EVENT)).cursor(), this::isUsed);
     }
 
     /** The series entries of the segments that are used. */
     SeriesCursor series(IndexKind kind) {
-        return new ChosenSeries(new SeriesIndexFile(file(kind)).cursor(), this::isUsed);
+        return new FilteredSeriesCursor(new SeriesIndexFile(file(kind)).cursor(), this::isUsed);
     }
 }

@@ -8,10 +8,10 @@ final class CorruptIndexException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final transient IndexFileId file;
-    private final transient VerifiedBlocks seen;
+    private final transient VerifiedBlockSet seen;
 
     CorruptIndexException(
-            IndexFileId file, VerifiedBlocks seen, String problem, @Nullable Throwable cause) {
+            IndexFileId file, VerifiedBlockSet seen, String problem, @Nullable Throwable cause) {
         super(file + ": " + problem, cause);
         this.file = file;
         this.seen = seen;
@@ -23,7 +23,7 @@ final class CorruptIndexException extends IOException {
     }
 
     /** The bad state of the file: another one is in use as soon as it has been repaired. */
-    VerifiedBlocks seen() {
+    VerifiedBlockSet seen() {
         return seen;
     }
 }

@@ -5,18 +5,18 @@ final class EventIndexFile {
     private static final int KEY_WORDS = 2;
 
     private final IndexFile file;
-    private final EntrySearch search;
+    private final IndexEntrySearch search;
 
     EventIndexFile(IndexFile file) {
         this.file = file;
-        this.search = new EntrySearch(file, KEY_WORDS);
+        this.search = new IndexEntrySearch(file, KEY_WORDS);
     }
 
     IndexFile file() {
         return file;
     }
 
-    EntrySearch search() {
+    IndexEntrySearch search() {
         return search;
     }
 

@@ -148,7 +148,7 @@ public final class IndexCheck {
             throws IOException {
         for (IndexKind kind : IndexKind.values()) {
             IndexFileId id = idOf(kind, index.segmentNumber(), index.segmentNumber());
-            new IndexWriting(target, () -> false).write(id, index, dataLengthBytes);
+            new IndexBuilder(target, () -> false).write(id, index, dataLengthBytes);
         }
     }
 
@@ -159,7 +159,7 @@ public final class IndexCheck {
         target.createDirectories(directoryOf(new SegmentRange(segment, segment)));
         for (IndexKind kind : IndexKind.values()) {
             index.write(
-                    new IndexWriting(target, () -> false),
+                    new IndexBuilder(target, () -> false),
                     idOf(kind, segment, segment),
                     dataLengthBytes);
         }
@@ -274,8 +274,8 @@ public final class IndexCheck {
         }
     }
 
-    private IndexWriting comparing(LongConsumer bytesRead) {
-        return new IndexWriting(new ComparingDevice(device, bytesRead), () -> false);
+    private IndexBuilder comparing(LongConsumer bytesRead) {
+        return new IndexBuilder(new ComparingDevice(device, bytesRead), () -> false);
     }
 
     /**

@@ -18,18 +18,18 @@ final class IndexFile {
 
     private final IndexFileHeader header;
     private final MemorySegment bytes;
-    private final VerifiedBlocks verified;
+    private final VerifiedBlockSet verified;
 
     /** State of the file that errors name, also those of {@link #unverified}. */
-    private final VerifiedBlocks state;
+    private final VerifiedBlockSet state;
 
     private final long seed;
 
     private IndexFile(
             IndexFileHeader header,
             MemorySegment bytes,
-            VerifiedBlocks verified,
-            VerifiedBlocks state) {
+            VerifiedBlockSet verified,
+            VerifiedBlockSet state) {
         this.header = header;
         this.bytes = bytes;
         this.verified = verified;
@@ -44,7 +44,7 @@ final class IndexFile {
      * @param verified blocks of this file that have been verified already
      * @throws CorruptIndexException if it is not what {@code id} says
      */
-    static IndexFile open(IndexFileId id, MemorySegment bytes, VerifiedBlocks verified)
+    static IndexFile open(IndexFileId id, MemorySegment bytes, VerifiedBlockSet verified)
             throws CorruptIndexException {
         Optional<String> problem = headerProblem(id, bytes, verified);
         if (problem.isPresent()) {
@@ -57,7 +57,7 @@ final class IndexFile {
     }
 
     private static Optional<String> headerProblem(
-            IndexFileId id, MemorySegment bytes, VerifiedBlocks state)
+            IndexFileId id, MemorySegment bytes, VerifiedBlockSet state)
             throws CorruptIndexException {
         try {
             Optional<String> problem = IndexFileHeader.problem(id, bytes, bytes.byteSize());
@@ -73,14 +73,14 @@ final class IndexFile {
      * checksums: a block that has gone bad since the first look must not become valid by that.
      */
     IndexFile unverified() {
-        return new IndexFile(header, bytes, new VerifiedBlocks(bytes.byteSize()), state);
+        return new IndexFile(header, bytes, new VerifiedBlockSet(bytes.byteSize()), state);
     }
 
     IndexFileHeader header() {
         return header;
     }
 
-    VerifiedBlocks state() {
+    VerifiedBlockSet state() {
         return state;
     }
 
@@ -105,35 +105,35 @@ final class IndexFile {
 
     /** The long at a {@link #position}. */
     long longAt(long position) {
-        return bytes.get(LittleEndian.LONG, position);
+        return bytes.get(LittleEndianLayout.LONG, position);
     }
 
     /** The int at a {@link #position}. */
     int intAt(long position) {
-        return bytes.get(LittleEndian.INT, position);
+        return bytes.get(LittleEndianLayout.INT, position);
     }
 
     /** Whether a key may be among the entries, by the filter. */
     boolean mayContain(long hash) throws CorruptIndexException {
-        return FilterLine.mayContain(this, linePosition(filterLineNumber(hash)), hash);
+        return BloomFilterLine.mayContain(this, linePosition(filterLineNumber(hash)), hash);
     }
 
     /** The first bit that {@link #mayContain} looks at, 0 or 1. */
     long filterBit(long hash) throws CorruptIndexException {
-        return FilterLine.firstBit(this, linePosition(filterLineNumber(hash)), hash);
+        return BloomFilterLine.firstBit(this, linePosition(filterLineNumber(hash)), hash);
     }
 
     /** Adds a line of the filter, if there is one of this number. */
     void addFilterLine(long line, TouchList places) throws CorruptIndexException {
         if (line < header.filterLineCount()) {
             long position = linePosition(line);
-            places.add(bytes, position, position + FilterLine.LENGTH);
+            places.add(bytes, position, position + BloomFilterLine.LENGTH);
         }
     }
 
     /** Number of the line of the filter that a key has. */
     long filterLineNumber(long hash) {
-        return FilterLine.number(hash, header.filterLineCount());
+        return BloomFilterLine.number(hash, header.filterLineCount());
     }
 
     /** Adds bytes from one position to another, as far as the file has them. */
@@ -149,11 +149,11 @@ final class IndexFile {
     long firstEntry(long line) throws CorruptIndexException {
         return line == header.filterLineCount()
                 ? header.entryCount()
-                : FilterLine.firstEntry(this, linePosition(line));
+                : BloomFilterLine.firstEntry(this, linePosition(line));
     }
 
     private long linePosition(long line) throws CorruptIndexException {
-        return position(header.filterOffset() + line * FilterLine.LENGTH);
+        return position(header.filterOffset() + line * BloomFilterLine.LENGTH);
     }
 
     /** Error for contents that contradict themselves or another index. */

@@ -8,7 +8,7 @@ import java.util.Optional;
  * First {@value #LENGTH} bytes of an index file's payload; the first block's checksum covers it.
  * docs/internals/index-format.md#index-header has the table of the fields.
  *
- * <p>After it follow {@link FilterLine}s, entries ({@link EventEntry} or {@link SeriesEntry}) and
+ * <p>After it follow {@link BloomFilterLine}s, entries ({@link EventEntry} or {@link SeriesEntry}) and
  * postings, each padded with zeros until the payload so far is a multiple of {@value
  * IndexBlock#ALIGNMENT}.
  */
@@ -37,7 +37,7 @@ record IndexFileHeader(
     /** Header of an index with a filter as long as its entries need. */
     static IndexFileHeader of(
             IndexFileId id, long dataLengthBytes, long entryCount, long postingCount) {
-        long lines = FilterLine.countFor(entryCount);
+        long lines = BloomFilterLine.countFor(entryCount);
         return new IndexFileHeader(id, dataLengthBytes, entryCount, lines, postingCount);
     }
 
@@ -48,7 +48,7 @@ record IndexFileHeader(
 
     /** Offset of the first entry in the payload. */
     long entriesOffset() {
-        return IndexBlock.aligned(LENGTH + filterLineCount * FilterLine.LENGTH);
+        return IndexBlock.aligned(LENGTH + filterLineCount * BloomFilterLine.LENGTH);
     }
 
     /** Offset of the first posting in the payload. */
@@ -72,10 +72,10 @@ record IndexFileHeader(
     static IndexFileHeader decode(IndexFileId id, MemorySegment file) {
         return new IndexFileHeader(
                 id,
-                file.get(LittleEndian.LONG, DATA_LENGTH_OFFSET),
-                file.get(LittleEndian.LONG, ENTRY_COUNT_OFFSET),
-                file.get(LittleEndian.LONG, FILTER_LINE_COUNT_OFFSET),
-                file.get(LittleEndian.LONG, POSTING_COUNT_OFFSET));
+                file.get(LittleEndianLayout.LONG, DATA_LENGTH_OFFSET),
+                file.get(LittleEndianLayout.LONG, ENTRY_COUNT_OFFSET),
+                file.get(LittleEndianLayout.LONG, FILTER_LINE_COUNT_OFFSET),
+                file.get(LittleEndianLayout.LONG, POSTING_COUNT_OFFSET));
     }
 
     /**
@@ -87,7 +87,7 @@ record IndexFileHeader(
         if (lengthBytes < LENGTH + IndexBlock.TRAILER_LENGTH) {
             return Optional.of("only " + lengthBytes + " bytes long");
         }
-        return mismatch("magic", id.kind().magic(), file.get(LittleEndian.INT, MAGIC_OFFSET))
+        return mismatch("magic", id.kind().magic(), file.get(LittleEndianLayout.INT, MAGIC_OFFSET))
                 .or(() -> mismatch("version", VERSION, version(file)))
                 .or(() -> mismatch("segment", id.firstSegment(), firstSegment(file)))
                 .or(() -> mismatch("last segment", id.lastSegment(), lastSegment(file)))
@@ -116,18 +116,18 @@ record IndexFileHeader(
     }
 
     private static int version(MemorySegment file) {
-        return file.get(LittleEndian.SHORT, VERSION_OFFSET);
+        return file.get(LittleEndianLayout.SHORT, VERSION_OFFSET);
     }
 
     private static int firstSegment(MemorySegment file) {
-        return file.get(LittleEndian.INT, FIRST_SEGMENT_OFFSET);
+        return file.get(LittleEndianLayout.INT, FIRST_SEGMENT_OFFSET);
     }
 
     private static int lastSegment(MemorySegment file) {
-        return file.get(LittleEndian.INT, LAST_SEGMENT_OFFSET);
+        return file.get(LittleEndianLayout.INT, LAST_SEGMENT_OFFSET);
     }
 
     private static long bucketHash(MemorySegment file) {
-        return file.get(LittleEndian.LONG, BUCKET_HASH_OFFSET);
+        return file.get(LittleEndianLayout.LONG, BUCKET_HASH_OFFSET);
     }
 }

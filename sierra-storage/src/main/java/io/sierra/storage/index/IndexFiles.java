@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 
 /** Rebuilds the index files of a bucket that nobody has open. */
 public final class IndexFiles {
-    private final TableStore store;
+    private final IndexTableStore store;
 
     /**
      * Index files of a bucket.
@@ -21,7 +21,7 @@ public final class IndexFiles {
      */
     public IndexFiles(
             Device device, MappingCache mappings, String bucketDirectory, SegmentEvents frames) {
-        this.store = new TableStore(device, mappings, bucketDirectory, frames, () -> false);
+        this.store = new IndexTableStore(device, mappings, bucketDirectory, frames, () -> false);
     }
 
     /**

@@ -24,18 +24,18 @@ public final class IndexRecovery implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(IndexRecovery.class);
 
     private final BucketIndex index;
-    private final TableRecovery tables;
+    private final IndexTableRecovery tables;
     private final SegmentEvents frames;
     private final int openSegment;
 
     /** Tables of the open segment that this start has written, and that have no bookmark yet. */
-    private final List<SealedTable> unmarked = new ArrayList<>();
+    private final List<IndexTable> unmarked = new ArrayList<>();
 
     private boolean canCut = true;
     private boolean finished;
 
     private IndexRecovery(
-            BucketIndex index, TableRecovery tables, SegmentEvents frames, int openSegment) {
+            BucketIndex index, IndexTableRecovery tables, SegmentEvents frames, int openSegment) {
         this.openSegment = openSegment;
         this.index = index;
         this.tables = tables;
@@ -59,7 +59,7 @@ public final class IndexRecovery implements AutoCloseable {
             IndexOptions options)
             throws IOException {
         BucketIndex index = new BucketIndex(device, mappings, bucketDirectory, frames, options);
-        TableRecovery tables = TableRecovery.begin(index.store(), sealedSegments);
+        IndexTableRecovery tables = IndexTableRecovery.begin(index.store(), sealedSegments);
         return new IndexRecovery(index, tables, frames, sealedSegments);
     }
 
@@ -78,7 +78,7 @@ public final class IndexRecovery implements AutoCloseable {
     public OpenIndex cut(OpenIndex open, Supplier<Bookmark> bookmark) {
         if (!canCut) return open;
         try {
-            SealedTable table = index.store().writeUnmarked(open, bookmark.get());
+            IndexTable table = index.store().writeUnmarked(open, bookmark.get());
             tables.addOpenPart(table);
             unmarked.add(table);
             return beginOpenPart();
@@ -100,7 +100,7 @@ public final class IndexRecovery implements AutoCloseable {
     /** Notes that all frames of the open segment are durable, so that they may have bookmarks. */
     public void onDurable() {
         try {
-            for (SealedTable table : unmarked) index.store().mark(table);
+            for (IndexTable table : unmarked) index.store().mark(table);
         } catch (IOException e) {
             log.warn(
                     "cannot mark the index of segment {} as complete; the next startup will scan"
@@ -114,14 +114,14 @@ public final class IndexRecovery implements AutoCloseable {
     /** Approximate number of bytes that the second step reads; 0 if there is nothing to do. */
     public long plannedBytes() throws IOException {
         long bytes = 0;
-        for (TableRecovery.Unindexed unindexed : toRead()) {
+        for (IndexTableRecovery.Unindexed unindexed : toRead()) {
             // A segment without anything to read is work, too.
             bytes += Math.max(1, endOf(unindexed) - unindexed.part().startOffset());
         }
         return bytes;
     }
 
-    private long endOf(TableRecovery.Unindexed unindexed) throws IOException {
+    private long endOf(IndexTableRecovery.Unindexed unindexed) throws IOException {
         Part part = unindexed.part();
         Bookmark to = part.to();
         if (to != null) return to.fileOffset();
@@ -131,10 +131,10 @@ public final class IndexRecovery implements AutoCloseable {
 
     /** Segments that the second step has to read. */
     public List<Integer> segmentsToRead() {
-        return toRead().stream().map(TableRecovery.Unindexed::segment).distinct().toList();
+        return toRead().stream().map(IndexTableRecovery.Unindexed::segment).distinct().toList();
     }
 
-    private List<TableRecovery.Unindexed> toRead() {
+    private List<IndexTableRecovery.Unindexed> toRead() {
         return Stream.of(tables.missing(), tables.waiting()).flatMap(List::stream).toList();
     }
 
@@ -157,7 +157,7 @@ public final class IndexRecovery implements AutoCloseable {
         while (more) {
             more = tables.rebuildNext(readBytes);
         }
-        List<OpenIndex> inMemory = readWaiting(new ReadCount(readBytes));
+        List<OpenIndex> inMemory = readWaiting(new ReadProgressCounter(readBytes));
         if (newest != null) {
             inMemory.add(newest);
         }
@@ -166,11 +166,11 @@ public final class IndexRecovery implements AutoCloseable {
         return index;
     }
 
-    private List<OpenIndex> readWaiting(ReadCount read) throws IOException {
+    private List<OpenIndex> readWaiting(ReadProgressCounter read) throws IOException {
         List<OpenIndex> inMemory = new ArrayList<>();
         boolean areMade = false;
         try {
-            for (TableRecovery.Unindexed next : tables.waiting()) {
+            for (IndexTableRecovery.Unindexed next : tables.waiting()) {
                 OpenIndex waiting = new OpenIndex(next.segment(), next.part());
                 waiting.seal(index.store().replay(next.segment(), next.part(), waiting, read));
                 inMemory.add(waiting);

@@ -18,21 +18,21 @@ import org.slf4j.LoggerFactory;
 final class IndexReplacer {
     private static final Logger log = LoggerFactory.getLogger(IndexReplacer.class);
 
-    private final TableStore store;
-    private final Snapshots snapshots;
-    private final RenewedSegments renewed;
+    private final IndexTableStore store;
+    private final IndexSnapshotManager snapshots;
+    private final ReindexedSegmentTracker renewed;
 
-    IndexReplacer(TableStore store, Snapshots snapshots) {
+    IndexReplacer(IndexTableStore store, IndexSnapshotManager snapshots) {
         this.store = store;
         this.snapshots = snapshots;
-        this.renewed = new RenewedSegments(store);
+        this.renewed = new ReindexedSegmentTracker(store);
     }
 
     /**
      * Puts the table of a segment in the place of its parts. Their bookmarks go first: the segment
      * may be written again, without erased events, as soon as it has its table.
      */
-    synchronized void useJoined(SealedTable joined) throws IOException {
+    synchronized void useJoined(IndexTable joined) throws IOException {
         snapshots.merge(store.withoutParts(joined));
     }
 
@@ -40,7 +40,7 @@ final class IndexReplacer {
      * Makes the index of a sealed segment again; in a run it is used when that is written again.
      */
     synchronized void renew(int segment) throws IOException {
-        SealedTable fresh = store.renew(segment);
+        IndexTable fresh = store.renew(segment);
         renewed.add(segment);
         snapshots.peek().wholeTables().stream()
                 .filter(table -> table.segments().equals(fresh.segments()))
@@ -55,13 +55,13 @@ final class IndexReplacer {
     }
 
     /** Tables that a merge of these segments has to prefer to its inputs. */
-    synchronized RenewedSegments.Held holdRenewed(SegmentRange range) throws IOException {
+    synchronized ReindexedSegmentTracker.Held holdRenewed(SegmentRange range) throws IOException {
         renewed.findBeside(snapshots.peek().wholeTables());
         return renewed.hold(range);
     }
 
     /** Puts a run in the place of its inputs, which readers of an older snapshot may still read. */
-    synchronized void useRun(SealedTable run, List<SealedTable> inputs, RenewedSegments.Held merged)
+    synchronized void useRun(IndexTable run, List<IndexTable> inputs, ReindexedSegmentTracker.Held merged)
             throws IOException {
         SegmentRange range = run.segments();
         if (inputs.size() == 1 && !snapshots.peek().tables().containsAll(inputs)) {
@@ -71,7 +71,7 @@ final class IndexReplacer {
         }
         snapshots.merge(run);
         renewed.onMerged(range, merged);
-        for (SealedTable input : inputs) {
+        for (IndexTable input : inputs) {
             if (!input.isOfOneSegment() && !input.segments().equals(range))
                 store.deleteRun(input.segments());
         }
@@ -85,9 +85,9 @@ final class IndexReplacer {
      * @throws IOException if that fails, in particular if frames cannot be read
      */
     synchronized boolean replace(CorruptIndexException bad) throws IOException {
-        Snapshot snapshot = snapshots.acquire();
+        IndexSnapshot snapshot = snapshots.acquire();
         try {
-            Optional<SealedTable> table =
+            Optional<IndexTable> table =
                     snapshot.tables().stream().filter(t -> t.has(bad.seen())).findFirst();
             int segment = bad.file().firstSegment();
             boolean isRenewed = bad.file().isOfOneSegment() && renewed.contains(segment);
@@ -103,9 +103,9 @@ final class IndexReplacer {
 
     /** Rebuilds the index of these segments, whose files are corrupt. */
     synchronized void rebuild(SegmentRange range) throws IOException {
-        Snapshot snapshot = snapshots.acquire();
+        IndexSnapshot snapshot = snapshots.acquire();
         try {
-            for (SealedTable table : snapshot.wholeTables()) {
+            for (IndexTable table : snapshot.wholeTables()) {
                 if (table.segments().equals(range)) replace(table);
                 else if (range.length() == 1 && table.segments().contains(range)) {
                     rebuild(range.first()).discard(); // older releases keep it beside the run
@@ -116,36 +116,36 @@ final class IndexReplacer {
         }
     }
 
-    private void replace(SealedTable bad) throws IOException {
+    private void replace(IndexTable bad) throws IOException {
         int first = bad.segments().first();
         if (bad.isOfOneSegment()) {
             snapshots.repair(bad, List.of(store.rebuild(first, bad.part(), _ -> {})));
         } else {
-            List<SealedTable> tables = openSegments(bad.segments());
+            List<IndexTable> tables = openSegments(bad.segments());
             // First, since visible tables may be merged to files of the same name.
             try {
                 store.deleteRun(bad.segments());
             } catch (IOException | RuntimeException | Error e) {
-                tables.forEach(SealedTable::discard);
+                tables.forEach(IndexTable::discard);
                 throw e;
             }
             snapshots.repair(bad, tables);
         }
     }
 
-    private SealedTable rebuild(int segment) throws IOException {
+    private IndexTable rebuild(int segment) throws IOException {
         return store.rebuild(segment, Part.WHOLE, _ -> {});
     }
 
-    private List<SealedTable> openSegments(SegmentRange range) throws IOException {
-        List<SealedTable> tables = new ArrayList<>(range.length());
+    private List<IndexTable> openSegments(SegmentRange range) throws IOException {
+        List<IndexTable> tables = new ArrayList<>(range.length());
         try {
             for (int segment = range.first(); segment <= range.last(); segment++) {
-                tables.add(TableRecovery.openOrRebuild(store, segment));
+                tables.add(IndexTableRecovery.openOrRebuild(store, segment));
             }
             return tables;
         } catch (IOException | RuntimeException | Error e) {
-            tables.forEach(SealedTable::discard);
+            tables.forEach(IndexTable::discard);
             throw e;
         }
     }

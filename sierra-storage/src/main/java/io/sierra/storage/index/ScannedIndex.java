@@ -22,7 +22,7 @@ public final class ScannedIndex implements AutoCloseable {
     private final long heapBytes;
 
     /** Keeps the files of the parts mapped. */
-    private final IndexMappings mapped;
+    private final IndexFileMapper mapped;
 
     private final List<Map<IndexKind, IndexFile>> parts = new ArrayList<>();
     private OpenIndex rest;
@@ -38,7 +38,7 @@ public final class ScannedIndex implements AutoCloseable {
         this.segment = segment;
         this.scratch = scratch;
         this.heapBytes = heapBytes;
-        this.mapped = new IndexMappings(check);
+        this.mapped = new IndexFileMapper(check);
         this.rest = new OpenIndex(segment);
     }
 
@@ -70,7 +70,7 @@ public final class ScannedIndex implements AutoCloseable {
         SegmentRange range = new SegmentRange(segment, segment);
         device.createDirectories(check.directoryOf(range));
         for (IndexKind kind : IndexKind.values()) {
-            new IndexWriting(device, () -> false)
+            new IndexBuilder(device, () -> false)
                     .write(check.idOf(kind, range, parts.size()), rest, 0);
         }
         parts.add(mapped.map(device, range, parts.size()));
@@ -90,14 +90,14 @@ public final class ScannedIndex implements AutoCloseable {
     EventCursor events() {
         List<EventCursor> cursors = new ArrayList<>(List.of(rest.events().cursor(segment)));
         filesOf(IndexKind.EVENT).forEach(file -> cursors.add(new EventIndexFile(file).cursor()));
-        return new MergedEvents(cursors);
+        return new MergingEventCursor(cursors);
     }
 
     SeriesCursor series(IndexKind kind) throws IOException {
         if (parts.isEmpty()) return rest.series(kind).cursor(segment);
         List<SeriesCursor> cursors = new ArrayList<>(List.of(rest.series(kind).cursor(segment)));
         filesOf(kind).forEach(file -> cursors.add(new SeriesIndexFile(file).cursor()));
-        return new JoinedSeries(new MergedSeries(cursors));
+        return new CoalescingSeriesCursor(new MergingSeriesCursor(cursors));
     }
 
     /** The {@link FrameLocation} of a version of a stream, or {@link FrameLocation#NONE}. */
@@ -111,7 +111,7 @@ public final class ScannedIndex implements AutoCloseable {
     }
 
     /** Writes one file of the segment's index. */
-    void write(IndexWriting writing, IndexFileId id, long dataLengthBytes) throws IOException {
+    void write(IndexBuilder writing, IndexFileId id, long dataLengthBytes) throws IOException {
         if (parts.isEmpty()) {
             writing.write(id, rest, dataLengthBytes);
         } else {

@@ -15,7 +15,7 @@ public final class SegmentStreams {
     public static boolean mayContain(
             Device device, String bucketDirectory, int segment, long keyHigh) throws IOException {
         try (MappingCache mappings = new MappingCache(device, IndexKind.values().length)) {
-            SealedTable table = StoredTables.open(device, mappings, bucketDirectory, segment);
+            IndexTable table = IndexTableLocator.open(device, mappings, bucketDirectory, segment);
             if (table == null) return true;
             try {
                 return table.series(IndexKind.STREAM).hasEntry(keyHigh, segment);

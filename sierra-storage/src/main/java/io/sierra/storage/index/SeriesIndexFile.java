@@ -8,18 +8,18 @@ final class SeriesIndexFile {
     private static final long NONE = -1;
 
     private final IndexFile file;
-    private final EntrySearch search;
+    private final IndexEntrySearch search;
 
     SeriesIndexFile(IndexFile file) {
         this.file = file;
-        this.search = new EntrySearch(file, KEY_WORDS);
+        this.search = new IndexEntrySearch(file, KEY_WORDS);
     }
 
     IndexFile file() {
         return file;
     }
 
-    EntrySearch search() {
+    IndexEntrySearch search() {
         return search;
     }
 

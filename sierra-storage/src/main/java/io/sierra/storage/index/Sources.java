@@ -13,8 +13,8 @@ import java.util.stream.Stream;
  * order. Nothing of the files is held on the heap.
  */
 public final class Sources implements AutoCloseable {
-    private final IndexMappings mappings;
-    private final ScratchIndexes copies;
+    private final IndexFileMapper mappings;
+    private final ScratchIndexSet copies;
     private final List<OpenIndex> open = new ArrayList<>();
     private final List<ScannedIndex> scanned = new ArrayList<>();
     private final List<IndexFile> files = new ArrayList<>();
@@ -22,8 +22,8 @@ public final class Sources implements AutoCloseable {
 
     /** Begins without any index of this bucket. */
     public Sources(IndexCheck check) {
-        this.mappings = new IndexMappings(check);
-        this.copies = new ScratchIndexes(check);
+        this.mappings = new IndexFileMapper(check);
+        this.copies = new ScratchIndexSet(check);
     }
 
     /** Adds an index that is complete. */
@@ -95,7 +95,7 @@ public final class Sources implements AutoCloseable {
      * @param bytesRead takes, now and then, the number of bytes read since its last call
      */
     public void forEachStream(StreamVisitor visitor, LongConsumer bytesRead) throws IOException {
-        MergedSeries all = new MergedSeries(series(IndexKind.STREAM));
+        MergingSeriesCursor all = new MergingSeriesCursor(series(IndexKind.STREAM));
         StreamPiece piece = new PieceAt(all);
         IndexWalk walk = new IndexWalk(bytesOf(IndexKind.STREAM), bytesRead);
         while (all.next()) {
@@ -139,7 +139,7 @@ public final class Sources implements AutoCloseable {
      * @param bytesRead takes, now and then, the number of bytes read since its last call
      */
     public void forEachEqualId(PairVisitor visitor, LongConsumer bytesRead) throws IOException {
-        MergedEvents all = new MergedEvents(events());
+        MergingEventCursor all = new MergingEventCursor(events());
         long hash = 0; // of no event
         long location = FrameLocation.NONE;
         IndexWalk walk = new IndexWalk(bytesOf(IndexKind.EVENT), bytesRead);

@@ -21,7 +21,7 @@ public final class StreamCounts implements AutoCloseable {
     private final MappingCache mappings;
     private final String bucketDirectory;
     private final int sealedSegments;
-    private final List<SealedTable> tables = new ArrayList<>();
+    private final List<IndexTable> tables = new ArrayList<>();
     private final List<Integer> withoutIndex = new ArrayList<>();
     private final Scratch scratch = new Scratch();
     private final ScannedIndex open;
@@ -77,15 +77,15 @@ public final class StreamCounts implements AutoCloseable {
 
     public void forEach(Visitor visitor) throws IOException {
         List<SeriesCursor> cursors = new ArrayList<>();
-        for (SealedTable table : tables) {
+        for (IndexTable table : tables) {
             // A server may have merged the segment that was the open one a moment ago.
             cursors.add(
-                    new ChosenSeries(
+                    new FilteredSeriesCursor(
                             table.series(IndexKind.STREAM).cursor(),
                             segment -> segment < sealedSegments));
         }
         cursors.add(open.series(IndexKind.STREAM));
-        MergedSeries all = new MergedSeries(cursors);
+        MergingSeriesCursor all = new MergingSeriesCursor(cursors);
         boolean more = all.next();
         while (more) {
             long keyHigh = all.keyHigh();
@@ -110,7 +110,7 @@ public final class StreamCounts implements AutoCloseable {
         int first = withoutIndex.stream().reduce(sealedSegments, Math::min);
         long[] location = {FrameLocation.NONE};
         try {
-            for (SealedTable table : tables) {
+            for (IndexTable table : tables) {
                 table.series(IndexKind.STREAM)
                         .locate(keyHigh, keyLow, version, version + 1, location);
                 if (location[0] != FrameLocation.NONE) {
@@ -141,7 +141,7 @@ public final class StreamCounts implements AutoCloseable {
     private void locate(long keyHigh, long keyLow, int segment, long version, long[] location)
             throws IOException {
         try {
-            for (SealedTable table : tables) {
+            for (IndexTable table : tables) {
                 if (table.segments().contains(segment)) {
                     table.series(IndexKind.STREAM)
                             .locate(keyHigh, keyLow, version, version + 1, location);
@@ -155,8 +155,8 @@ public final class StreamCounts implements AutoCloseable {
     private void openSegments() throws IOException {
         int segment = 0;
         while (segment < sealedSegments) {
-            List<SealedTable> found =
-                    StoredTables.openWholeOrParts(device, mappings, bucketDirectory, segment);
+            List<IndexTable> found =
+                    IndexTableLocator.openWholeOrParts(device, mappings, bucketDirectory, segment);
             if (found.isEmpty()) {
                 withoutIndex.add(segment++); // perhaps not finished yet
             } else {
@@ -178,7 +178,7 @@ public final class StreamCounts implements AutoCloseable {
 
     @Override
     public void close() {
-        tables.forEach(SealedTable::discard);
+        tables.forEach(IndexTable::discard);
         tables.clear();
         mappings.close();
         open.close();

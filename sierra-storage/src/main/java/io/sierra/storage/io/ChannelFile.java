@@ -148,7 +148,7 @@ final class ChannelFile implements DeviceFile {
                 return target.position() - start;
             });
         } catch (IOException e) {
-            Links.requireTarget(path);
+            SymlinkChecker.requireTarget(path);
             throw failed("read at", fileOffset + target.position() - start, e);
         }
     }

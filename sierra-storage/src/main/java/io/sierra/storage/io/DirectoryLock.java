@@ -200,7 +200,7 @@ final class DirectoryLock {
     private static String nameOf(long pid, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
-        String life = ProcessLife.of(pid);
+        String life = ProcessIdentity.of(pid);
         return key == null || life.isEmpty() ? "" : key + " " + life;
     }
 

@@ -157,10 +157,10 @@ public final class FileDevice implements Device {
         try {
             return new ChannelFile(file, blockBytes, options);
         } catch (NoSuchFileException _) {
-            Links.requireTarget(file);
+            SymlinkChecker.requireTarget(file);
             throw new NoSuchFileException(file.toString(), null, "no such file");
         } catch (FileSystemException e) {
-            Links.requireTarget(file); // a mount whose server is gone gives other errors
+            SymlinkChecker.requireTarget(file); // a mount whose server is gone gives other errors
             throw e;
         }
     }
@@ -173,7 +173,7 @@ public final class FileDevice implements Device {
                     resolveDirectory(path), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
             return true;
         } catch (NoSuchFileException _) {
-            Links.requireTarget(resolveDirectory(path));
+            SymlinkChecker.requireTarget(resolveDirectory(path));
             return false;
         }
     }
@@ -184,7 +184,7 @@ public final class FileDevice implements Device {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(resolveDirectory(path))) {
             entries.forEach(entry -> names.add(String.valueOf(entry.getFileName())));
         } catch (NoSuchFileException _) {
-            Links.requireTarget(resolveDirectory(path));
+            SymlinkChecker.requireTarget(resolveDirectory(path));
             return List.of();
         }
         Collections.sort(names);

@@ -28,7 +28,7 @@ public final class MappingCache implements AutoCloseable {
 
     private final Device device;
     private final int maxMappings;
-    private final ConcurrentMap<String, Mapping> mappings = new ConcurrentHashMap<>();
+    private final ConcurrentMap<String, FileMapping> mappings = new ConcurrentHashMap<>();
 
     private final Object eviction = new Object();
 
@@ -70,9 +70,9 @@ public final class MappingCache implements AutoCloseable {
      */
     public Lease acquire(String path) throws IOException {
         while (!closed) {
-            Mapping mapping = mappings.get(path);
+            FileMapping mapping = mappings.get(path);
             if (mapping == null) {
-                Mapping fresh = new Mapping(path);
+                FileMapping fresh = new FileMapping(path);
                 if (mappings.putIfAbsent(path, fresh) == null) return share(fresh);
             } else if (mapping.tryRetain()) {
                 return share(mapping);
@@ -89,7 +89,7 @@ public final class MappingCache implements AutoCloseable {
     /** A file that knows its mapping without a search. May be used from any thread. */
     public final class MappedFile {
         private final String path;
-        @Published private volatile @Nullable Mapping last;
+        @Published private volatile @Nullable FileMapping last;
 
         private MappedFile(String path) {
             this.path = path;
@@ -97,7 +97,7 @@ public final class MappingCache implements AutoCloseable {
 
         /** As {@link MappingCache#acquire} of its path. */
         public Lease acquire() throws IOException {
-            Mapping mapping = last;
+            FileMapping mapping = last;
             if (mapping != null && mapping.tryRetain()) {
                 if (!mapping.isForgotten()) return share(mapping);
                 release(mapping);
@@ -113,7 +113,7 @@ public final class MappingCache implements AutoCloseable {
      * mapping ends with the last of them.
      */
     public void invalidate(String path) {
-        Mapping mapping = mappings.get(path);
+        FileMapping mapping = mappings.get(path);
         if (mapping != null) {
             mapping.outdate();
             remove(mapping);
@@ -134,7 +134,7 @@ public final class MappingCache implements AutoCloseable {
     }
 
     /** Lease of a mapping for which the caller has a reference, and which may not be loaded yet. */
-    private Lease share(Mapping mapping) throws IOException {
+    private Lease share(FileMapping mapping) throws IOException {
         if (mapping.isLoaded() || !load(mapping)) {
             hits.increment();
             return lease(mapping);
@@ -148,7 +148,7 @@ public final class MappingCache implements AutoCloseable {
         return lease;
     }
 
-    private boolean load(Mapping mapping) throws IOException {
+    private boolean load(FileMapping mapping) throws IOException {
         try {
             return mapping.load(device);
         } catch (IOException | RuntimeException | Error e) {
@@ -159,7 +159,7 @@ public final class MappingCache implements AutoCloseable {
         }
     }
 
-    private Lease lease(Mapping mapping) {
+    private Lease lease(FileMapping mapping) {
         mapping.usedAt(loads.get());
         return new Lease(mapping, mapping.bytes());
     }
@@ -167,10 +167,10 @@ public final class MappingCache implements AutoCloseable {
     /** Evicts the idle mappings that were not used for longest, down to the limit. */
     private void trim() {
         while (mappings.size() > limit()) {
-            Mapping victim;
+            FileMapping victim;
             synchronized (eviction) {
                 if (mappings.size() <= limit()) return;
-                Mapping oldest = leastRecentlyUsed();
+                FileMapping oldest = leastRecentlyUsed();
                 if (oldest == null) return;
                 victim = oldest;
                 victim.forget();
@@ -182,7 +182,7 @@ public final class MappingCache implements AutoCloseable {
     }
 
     /** The idle mapping that was not used for longest, null if none is idle. */
-    private @Nullable Mapping leastRecentlyUsed() {
+    private @Nullable FileMapping leastRecentlyUsed() {
         for (int searches = 0; searches < 2; searches++) {
             for (Candidate next; (next = candidates.poll()) != null; ) {
                 if (next.isStillIdle()) return next.mapping();
@@ -195,7 +195,7 @@ public final class MappingCache implements AutoCloseable {
     /** Searches all mappings, for so many candidates at once that this is seldom needed. */
     private void findCandidates() {
         mappings.values().stream()
-                .filter(Mapping::isIdle)
+                .filter(FileMapping::isIdle)
                 .map(mapping -> new Candidate(mapping, mapping.lastUse()))
                 .sorted(Comparator.comparingLong(Candidate::lastUse))
                 .limit(maxMappings / SEARCHES_PER_TURNOVER + 1)
@@ -206,7 +206,7 @@ public final class MappingCache implements AutoCloseable {
      * A mapping that may be evicted unless it was used after the clock moved on; uses between two
      * loads count as one.
      */
-    private record Candidate(Mapping mapping, long lastUse) {
+    private record Candidate(FileMapping mapping, long lastUse) {
         boolean isStillIdle() {
             return mapping.isIdle() && mapping.lastUse() == lastUse;
         }
@@ -217,12 +217,12 @@ public final class MappingCache implements AutoCloseable {
     }
 
     /** Only the thread that takes a mapping out of the map gives up the cache's reference. */
-    private void remove(Mapping mapping) {
+    private void remove(FileMapping mapping) {
         mapping.forget();
         if (mappings.remove(mapping.path(), mapping)) release(mapping);
     }
 
-    private void release(Mapping mapping) {
+    private void release(FileMapping mapping) {
         if (!mapping.release()) return;
         if (mapping.isLoaded()) {
             mapped.decrement();
@@ -233,11 +233,11 @@ public final class MappingCache implements AutoCloseable {
 
     /** The right to read a mapping. Used by one thread at a time, closed by any. */
     public final class Lease implements AutoCloseable {
-        private final Mapping mapping;
+        private final FileMapping mapping;
         private final MemorySegment segment;
         private final AtomicBoolean returned = new AtomicBoolean();
 
-        private Lease(Mapping mapping, MemorySegment segment) {
+        private Lease(FileMapping mapping, MemorySegment segment) {
             this.mapping = mapping;
             this.segment = segment;
         }

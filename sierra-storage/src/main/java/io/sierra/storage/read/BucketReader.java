@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class BucketReader {
     private static final Logger LOG = LoggerFactory.getLogger(BucketReader.class);
 
-    private final DataFiles files;
+    private final DataFileCache files;
     private final BucketIndex index;
     private final Erasures erasures;
     private final IntFunction<@Nullable String> damage;
@@ -55,7 +55,7 @@ public final class BucketReader {
             Erasures erasures,
             IntFunction<@Nullable String> damage,
             LongConsumer onDamagedFrame) {
-        this.files = new DataFiles(device, mappings, segments);
+        this.files = new DataFileCache(device, mappings, segments);
         this.index = index;
         this.erasures = erasures;
         this.damage = damage;
@@ -158,7 +158,7 @@ public final class BucketReader {
     }
 
     private void fetch(Prefetch wanted) throws IOException {
-        try (FrameTouch frames = new FrameTouch(files, wanted.places())) {
+        try (FramePrefetcher frames = new FramePrefetcher(files, wanted.places())) {
             index.prefetch(wanted);
             for (int n = 0; n < wanted.count(); n++) {
                 if (wanted.needsFrame(n)
@@ -320,8 +320,8 @@ public final class BucketReader {
             long watermark,
             EventVisitor visitor)
             throws IOException {
-        StreamWalk.Stream stream =
-                new StreamWalk.Stream(partitionId, streamId, partitionKey, watermark);
+        StreamScanner.Stream stream =
+                new StreamScanner.Stream(partitionId, streamId, partitionKey, watermark);
         try (FrameCursor cursor = cursor().asOf(watermark)) {
             ScanRange there =
                     range.isBackwards()
@@ -329,7 +329,7 @@ public final class BucketReader {
                                     lastVersionUpTo(stream.key(), range.last(), new FoundEvent()))
                             : range;
             return visit(
-                    new StreamWalk(index, times, damage, cursor, stream, there, count),
+                    new StreamScanner(index, times, damage, cursor, stream, there, count),
                     count,
                     visitor);
         }
@@ -342,7 +342,7 @@ public final class BucketReader {
         try (FrameCursor cursor = cursor().asOf(watermark)) {
             ScanRange there = range.upTo(watermark - 1);
             return visit(
-                    new PartitionWalk(index, times, cursor, partitionId, there, count),
+                    new PartitionScanner(index, times, cursor, partitionId, there, count),
                     count,
                     visitor);
         }
@@ -356,7 +356,7 @@ public final class BucketReader {
     }
 
     /** Returns where there is more, or {@link ScanRange#NO_MORE}. */
-    private static long visit(EventWalk walk, long count, EventVisitor visitor) throws IOException {
+    private static long visit(EventScanner walk, long count, EventVisitor visitor) throws IOException {
         long left = count;
         long passed = 0;
         long unseen = walk.isSelective() ? ScanRange.MAX_LOOKED_AT : Long.MAX_VALUE;

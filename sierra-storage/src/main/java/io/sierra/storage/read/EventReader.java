@@ -227,7 +227,7 @@ public interface EventReader {
      */
     default EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
-        return new StreamByStream(this, watermarks).count(prefix, by);
+        return new PerStreamEventCounter(this, watermarks).count(prefix, by);
     }
 
     /**
@@ -266,7 +266,7 @@ public interface EventReader {
             long watermark,
             EventVisitor visitor)
             throws IOException {
-        AscendingScan scan = new AscendingScan(range, EventView::streamVersion, visitor);
+        AscendingScanAdapter scan = new AscendingScanAdapter(range, EventView::streamVersion, visitor);
         return scanStream(
                         streamId, partitionKey, range.first(), range.last(), count, watermark, scan)
                 ? scan.next()
@@ -283,7 +283,7 @@ public interface EventReader {
     default long scanPartition(
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
             throws IOException {
-        AscendingScan scan = new AscendingScan(range, EventView::partitionSequence, visitor);
+        AscendingScanAdapter scan = new AscendingScanAdapter(range, EventView::partitionSequence, visitor);
         return scanPartition(partitionId, range.first(), range.last(), count, watermark, scan)
                 ? scan.next()
                 : ScanRange.NO_MORE;

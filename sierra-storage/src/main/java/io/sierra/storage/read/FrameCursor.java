@@ -8,7 +8,7 @@ import io.sierra.storage.index.TouchList;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.PackedTable;
-import io.sierra.storage.read.DataFiles.DataFile;
+import io.sierra.storage.read.DataFileCache.DataFile;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
@@ -33,7 +33,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     private static final byte[] ERASED_NAME = Erasure.ERASED_NAME.getBytes(StandardCharsets.UTF_8);
 
-    private final DataFiles files;
+    private final DataFileCache files;
     private final Erasures erasures;
     private final LongConsumer onDamagedFrame;
     private final ArchivedFrames archived;
@@ -75,7 +75,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * @param isOfWriter whether it is for the bucket's thread, which waits for no archived frame
      */
     FrameCursor(
-            DataFiles files,
+            DataFileCache files,
             Erasures erasures,
             LongConsumer onDamagedFrame,
             ArchivedFrames archived,

@@ -27,7 +27,7 @@ public final class FrameEncoder {
     /** Length that reaches beyond the end of any file. */
     private static final int UNKNOWN_LENGTH = Integer.MAX_VALUE - 7;
 
-    private final Checksum checksum = new Checksum();
+    private final SegmentChecksum checksum = new SegmentChecksum();
     private final byte[] header = new byte[FrameLayout.HEADER_LENGTH];
     private final byte[] eventHeader = new byte[EventLayout.FIXED_LENGTH];
 

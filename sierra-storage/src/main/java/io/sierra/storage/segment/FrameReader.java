@@ -39,13 +39,13 @@ public final class FrameReader {
         NO_FRAME
     }
 
-    private final Checksum checksum = new Checksum();
+    private final SegmentChecksum checksum = new SegmentChecksum();
 
     /** Buffer for {@link MappedPages#requireReadable}. */
     private final byte[] probe = new byte[1];
 
     /** Null until it is needed; most readers never need it. */
-    private @Nullable StreamIds streamIds;
+    private @Nullable StreamIdCache streamIds;
 
     /** Null unless the file is on slow storage. */
     private @Nullable SlowPages slowPages;
@@ -685,7 +685,7 @@ public final class FrameReader {
 
     public StreamId streamId() {
         if (streamIds == null) {
-            streamIds = new StreamIds();
+            streamIds = new StreamIdCache();
         }
         return streamIds.of(streamIdBytes());
     }

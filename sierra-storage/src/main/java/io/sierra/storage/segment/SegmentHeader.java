@@ -198,7 +198,7 @@ public record SegmentHeader(
 
     private static int checksum(ByteBuffer buffer, SegmentId segment) {
         int afterChecksum = CHECKSUM_OFFSET + Integer.BYTES;
-        return new Checksum()
+        return new SegmentChecksum()
                 .startAt(segment.withoutSalt(), 0) // the header itself tells the store
                 .add(buffer, 0, CHECKSUM_OFFSET)
                 .add(buffer, afterChecksum, LENGTH_BYTES - afterChecksum)

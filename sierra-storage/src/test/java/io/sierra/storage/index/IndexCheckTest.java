@@ -15,16 +15,16 @@ import org.junit.jupiter.api.Test;
 /** Index files looked at beside a bucket that is in use. */
 final class IndexCheckTest {
     private static final String EVENTS =
-            IndexPaths.directory(IndexWorld.BUCKET, 0, 1) + "/index.eidx";
+            IndexPaths.directory(IndexFixture.BUCKET, 0, 1) + "/index.eidx";
 
     private final MemoryDevice device = new MemoryDevice();
 
     @Test
     void verifyChecksums_ofARunThatIsDeletedMeanwhile_findsNoDamage() throws IOException {
         IndexModel model = new IndexModel(new Random(1), 20);
-        try (IndexWorld world = IndexWorld.open(device, model, 2)) {
+        try (IndexFixture world = IndexFixture.open(device, model, 2)) {
             world.addSegments(2, 5_000);
-            IndexCheck check = new IndexCheck(device, IndexWorld.BUCKET);
+            IndexCheck check = new IndexCheck(device, IndexFixture.BUCKET);
             assertThat(check.verifyChecksums(new Run(0, 1), _ -> {})).isEmpty();
 
             assertThat(check.verifyChecksums(new Run(0, 1), _ -> deleteAndCut()))
@@ -35,9 +35,9 @@ final class IndexCheckTest {
     @Test
     @SuppressWarnings("deprecation") // what programs for earlier releases call
     void compareRun_namesAFileThatIsMissing() throws IOException {
-        try (IndexWorld world = IndexWorld.open(device, new IndexModel(new Random(1), 20), 2)) {
+        try (IndexFixture world = IndexFixture.open(device, new IndexModel(new Random(1), 20), 2)) {
             world.addSegments(2, 100);
-            IndexCheck check = new IndexCheck(device, IndexWorld.BUCKET);
+            IndexCheck check = new IndexCheck(device, IndexFixture.BUCKET);
             assertThat(check.compareRun(new Run(0, 1), _ -> {})).isEmpty();
 
             device.delete(EVENTS);

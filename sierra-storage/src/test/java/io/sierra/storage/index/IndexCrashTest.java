@@ -41,7 +41,7 @@ class IndexCrashTest {
             MemoryDevice memory = new MemoryDevice();
             FaultyDevice device = new FaultyDevice(memory);
             IndexModel model = new IndexModel(new Random(operations), 15);
-            IndexWorld world = IndexWorld.open(device, model, FAN_OUT);
+            IndexFixture world = IndexFixture.open(device, model, FAN_OUT);
             world.addSegments(3, 12);
             world.addEvents(12);
 
@@ -65,14 +65,14 @@ class IndexCrashTest {
         for (int operations = 0; !finished; operations++) {
             MemoryDevice memory = new MemoryDevice();
             IndexModel model = new IndexModel(new Random(operations), 15);
-            try (IndexWorld world = IndexWorld.open(memory, model, FAN_OUT)) {
+            try (IndexFixture world = IndexFixture.open(memory, model, FAN_OUT)) {
                 world.addSegments(4, 12);
             }
-            memory.delete(IndexWorld.BUCKET + "/runs/0000000000-0000000003/stream.sidx");
+            memory.delete(IndexFixture.BUCKET + "/runs/0000000000-0000000003/stream.sidx");
 
             FaultyDevice device = new FaultyDevice(memory);
             device.faults().crashAfter(operations);
-            try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+            try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
                 runMerges(world);
                 finished = !isDown(device);
             } catch (IOException e) {
@@ -82,7 +82,7 @@ class IndexCrashTest {
         }
     }
 
-    private static void runMerges(IndexWorld world) {
+    private static void runMerges(IndexFixture world) {
         world.merging.runAll(TASKS);
     }
 
@@ -100,7 +100,7 @@ class IndexCrashTest {
             MemoryDevice device, IndexModel model, int leastRuns, int mostReplays)
             throws IOException {
         int before = model.replays();
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             // Durable files are still there.
             assertThat(world.index.status().runs()).isGreaterThanOrEqualTo(leastRuns);
             world.check();
@@ -111,12 +111,12 @@ class IndexCrashTest {
             assertThat(world.index.status().segmentTables()).isZero();
             assertThat(world.index.status().lastError()).isNull();
         }
-        assertThat(device.list(IndexWorld.BUCKET + "/runs"))
+        assertThat(device.list(IndexFixture.BUCKET + "/runs"))
                 .containsExactly("0000000000-0000000003");
-        assertThat(device.list(IndexWorld.BUCKET + "/runs/0000000000-0000000003"))
+        assertThat(device.list(IndexFixture.BUCKET + "/runs/0000000000-0000000003"))
                 .containsExactly("index.eidx", "partition.pidx", "stream.sidx");
         int replays = model.replays();
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             world.check();
             assertThat(model.replays()).isEqualTo(replays);
         }

@@ -78,7 +78,7 @@ class IndexFormatTest {
 
     @Test
     void filterLine_drain_matchesGoldenBytes() {
-        FilterLine line = new FilterLine();
+        BloomFilterLine line = new BloomFilterLine();
         line.add(0x0123_4567_89AB_CDEFL);
         line.drainTo(buffer, 0x1234);
         assertThat(bytes())
@@ -91,7 +91,7 @@ class IndexFormatTest {
                                 0040000000000000 3412000000000000
                                 """));
         line.drainTo(buffer.clear(), 0);
-        assertThat(bytes()).isEqualTo(new byte[FilterLine.LENGTH]);
+        assertThat(bytes()).isEqualTo(new byte[BloomFilterLine.LENGTH]);
     }
 
     @Test
@@ -198,7 +198,7 @@ class IndexFormatTest {
         assertThat(IndexBlock.PAYLOAD_LENGTH % IndexBlock.ALIGNMENT).isZero();
         assertThat(IndexBlock.ALIGNMENT % EventEntry.LENGTH).isZero();
         assertThat(IndexBlock.ALIGNMENT % SeriesEntry.LENGTH).isZero();
-        assertThat(IndexBlock.PAYLOAD_LENGTH % FilterLine.LENGTH).isZero();
+        assertThat(IndexBlock.PAYLOAD_LENGTH % BloomFilterLine.LENGTH).isZero();
     }
 
     /** Writes equal data to both files; the event index has only the first event. */
@@ -207,7 +207,7 @@ class IndexFormatTest {
         IndexFileId streams = new IndexFileId("b", IndexKind.STREAM, 1, 1);
         OpenIndex index = new OpenIndex(1);
         index.accept(new Event(0, 0, 5, 6, 7, true, 1, 2, 64));
-        IndexWriting writing = new IndexWriting(device, () -> false);
+        IndexBuilder writing = new IndexBuilder(device, () -> false);
         writing.writeEvents(IndexFileHeader.of(events, 100, 1, 0), index.events().cursor(1));
         index.accept(new Event(0, 1, 5, 6, 8, true, 3, 4, 72));
         writing.writeSeries(IndexFileHeader.of(streams, 100, 1, 1), index.streams().cursor(1));

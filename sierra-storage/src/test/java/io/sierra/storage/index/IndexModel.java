@@ -38,8 +38,8 @@ final class IndexModel implements SegmentEvents {
     private final int streamCount;
     private final boolean lossy;
     private final List<List<Item>> segments = new ArrayList<>();
-    private final Map<StreamKey, ModelSeries> streams = new HashMap<>();
-    private final Map<Integer, ModelSeries> partitions = new HashMap<>();
+    private final Map<StreamKey, SeriesModel> streams = new HashMap<>();
+    private final Map<Integer, SeriesModel> partitions = new HashMap<>();
     private final Map<Id, List<Long>> ids = new HashMap<>();
     private final List<StreamKey> keys = new ArrayList<>();
     private int replays;
@@ -105,7 +105,7 @@ final class IndexModel implements SegmentEvents {
         int lostEvents = 0;
         for (StreamKey key : keys) {
             if (partitionOf(key) != partitionId || random.nextInt(4) > 0) continue;
-            ModelSeries stream = stream(key);
+            SeriesModel stream = stream(key);
             int count = 1 + random.nextInt(4);
             if (random.nextBoolean()) {
                 versions.add(new Versions(key.high(), key.low(), stream.end(), count));
@@ -116,7 +116,7 @@ final class IndexModel implements SegmentEvents {
             lostEvents += count;
         }
         lostEvents += 1 + random.nextInt(2); // in unknown streams
-        ModelSeries partition = partition(partitionId);
+        SeriesModel partition = partition(partitionId);
         long first = partition.end();
         partition.add(location);
         partition.skip(lostEvents - 1);
@@ -138,12 +138,12 @@ final class IndexModel implements SegmentEvents {
         return lastOffset() + 8L * (1 + random.nextInt(40));
     }
 
-    private ModelSeries stream(StreamKey key) {
-        return streams.computeIfAbsent(key, _ -> new ModelSeries());
+    private SeriesModel stream(StreamKey key) {
+        return streams.computeIfAbsent(key, _ -> new SeriesModel());
     }
 
-    private ModelSeries partition(int partitionId) {
-        return partitions.computeIfAbsent(partitionId, _ -> new ModelSeries());
+    private SeriesModel partition(int partitionId) {
+        return partitions.computeIfAbsent(partitionId, _ -> new SeriesModel());
     }
 
     /** Frames of a segment. */
@@ -310,7 +310,7 @@ final class IndexModel implements SegmentEvents {
     }
 
     private void checkStream(BucketIndex index, StreamKey key) throws IOException {
-        ModelSeries expected = stream(key);
+        SeriesModel expected = stream(key);
         long high = key.high();
         long low = key.low();
         assertThat(index.lastStreamVersion(high, low)).isEqualTo(expected.last());
@@ -335,7 +335,7 @@ final class IndexModel implements SegmentEvents {
     }
 
     private void checkPartition(BucketIndex index, int partitionId) throws IOException {
-        ModelSeries expected = partitions.getOrDefault(partitionId, new ModelSeries());
+        SeriesModel expected = partitions.getOrDefault(partitionId, new SeriesModel());
         assertThat(index.lastSequence(partitionId)).isEqualTo(expected.last());
         checkPages(
                 expected,
@@ -348,7 +348,7 @@ final class IndexModel implements SegmentEvents {
     }
 
     private static void checkLastUpTo(
-            ModelSeries expected, long number, long last, FoundEvent found) {
+            SeriesModel expected, long number, long last, FoundEvent found) {
         same(last, expected.lastUpTo(number));
         if (last >= 0) same(found.location(), expected.location(last));
     }
@@ -358,7 +358,7 @@ final class IndexModel implements SegmentEvents {
     }
 
     /** Pages begin everywhere if there are gaps, else where the one before has ended. */
-    private void checkPages(ModelSeries expected, Locate index) throws IOException {
+    private void checkPages(SeriesModel expected, Locate index) throws IOException {
         long[] page = new long[MAX_PAGE];
         for (long number = 0; number <= expected.end(); ) {
             int max = 1 + (int) (number % MAX_PAGE);

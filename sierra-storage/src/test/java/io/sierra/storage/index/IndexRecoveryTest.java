@@ -25,7 +25,7 @@ class IndexRecoveryTest {
         try (MappingCache mappings = new MappingCache(device, 10);
                 IndexRecovery recovery =
                         IndexRecovery.begin(
-                                device, mappings, IndexWorld.BUCKET, SEGMENTS, model, options)) {
+                                device, mappings, IndexFixture.BUCKET, SEGMENTS, model, options)) {
             BucketIndex index = recovery.finish(null, _ -> {});
             assertThat(recovery.finish(null, _ -> {})).isSameAs(index);
             model.check(index);

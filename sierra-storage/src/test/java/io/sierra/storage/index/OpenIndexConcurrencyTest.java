@@ -127,7 +127,7 @@ class OpenIndexConcurrencyTest {
         }
 
         private static void locate(
-                OpenSeries series, long keyHigh, long keyLow, long number, long[] location) {
+                MemorySeriesIndex series, long keyHigh, long keyLow, long number, long[] location) {
             location[0] = FrameLocation.NONE;
             series.locate(keyHigh, keyLow, number, number + 1, SEGMENT, location);
         }

@@ -55,7 +55,7 @@ class OpenIndexTest {
     void locate_givesWhatIsInTheRange_andWhereTheSeriesBegins() {
         index.accept(new Event(1, 7, 10, 11, 4, false, 0, 1, 8));
         index.accept(new Event(1, 8, 10, 11, 5, false, 0, 2, 16));
-        OpenSeries streams = index.streams();
+        MemorySeriesIndex streams = index.streams();
         assertThat(located(streams, 11, 2, 4)).containsExactly(4, 0, 0);
         assertThat(located(streams, 11, 2, 6)).containsExactly(4, 0, 0, at(8), at(16));
         assertThat(located(streams, 11, 5, 7)).containsExactly(4, at(16), 0);
@@ -64,7 +64,7 @@ class OpenIndexTest {
     }
 
     /** The result of locate, then its locations. */
-    private static long[] located(OpenSeries streams, long keyLow, long first, long end) {
+    private static long[] located(MemorySeriesIndex streams, long keyLow, long first, long end) {
         long[] locations = new long[(int) (end - first)];
         long begin = streams.locate(10, keyLow, first, end, 5, locations);
         return LongStream.concat(LongStream.of(begin), LongStream.of(locations)).toArray();
@@ -154,7 +154,7 @@ class OpenIndexTest {
     @Test
     void pieces_areFoundByTheirNumbers() {
         Random random = new Random(7);
-        OpenSeries series = new OpenSeries(2, new Postings());
+        MemorySeriesIndex series = new MemorySeriesIndex(2, new PostingLists());
         Map<Long, NavigableMap<Long, Integer>> expected = new HashMap<>();
         for (int i = 1; i < 3_000; i++) {
             long key = IndexHash.mix(1 + random.nextInt(60));
@@ -191,7 +191,7 @@ class OpenIndexTest {
     }
 
     private static long assertPieces(
-            OpenSeries series, long key, NavigableMap<Long, Integer> numbers) {
+            MemorySeriesIndex series, long key, NavigableMap<Long, Integer> numbers) {
         FoundEvent found = new FoundEvent();
         long pieces = 0;
         for (long number = 0; number <= numbers.lastKey() + 2; number++) {
@@ -213,7 +213,7 @@ class OpenIndexTest {
     }
 
     private static void assertRange(
-            OpenSeries series, long key, NavigableMap<Long, Integer> numbers, long first) {
+            MemorySeriesIndex series, long key, NavigableMap<Long, Integer> numbers, long first) {
         long[] locations = new long[5];
         Arrays.fill(locations, FrameLocation.NONE);
         series.locate(key, ~key, first, first + locations.length, 0, locations);

@@ -19,7 +19,7 @@ class PrefetchTest {
     /** Runs, tables of one segment, segments that wait for their index, and an open one. */
     @Test
     void locations_areThoseOfTheLookUps() throws IOException {
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             world.addSegments(7, 500);
             world.addEvents(500);
             world.rollOver();
@@ -33,7 +33,7 @@ class PrefetchTest {
     /** The newest tables have a bit each; the others are asked in turn. */
     @Test
     void moreTablesThanBits_areAllLookedInto() throws IOException {
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             for (int i = 0; i < Long.SIZE + 6; i++) {
                 world.addEvents(30);
                 world.rollOver();
@@ -46,7 +46,7 @@ class PrefetchTest {
 
     @Test
     void emptyIndex_hasNoLocations() throws IOException {
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             world.addSegments(2, 0);
             model.checkPrefetch(world.index);
         }
@@ -66,7 +66,7 @@ class PrefetchTest {
     /** Others need the frame to tell their key, or whether it may be seen. */
     @Test
     void endOfAStreamWithItsDefaultPartitionKey_needsNoFrame() throws IOException {
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             world.addSegments(2, 500);
             world.addEvents(100);
             model.checkStreamEnds(world.index, 2);
@@ -76,12 +76,12 @@ class PrefetchTest {
     /** A prefetch leaves damage to the look-up, which repairs it. */
     @Test
     void badIndex_isLeftToTheLookUp() throws IOException {
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             world.addSegments(1, 20_000);
         }
-        String path = IndexWorld.BUCKET + "/segments/0000000000/index.eidx";
+        String path = IndexFixture.BUCKET + "/segments/0000000000/index.eidx";
         device.flipBits(path, IndexBlock.LENGTH + 100, 1);
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             int replays = model.replays();
             Prefetch prefetch = model.wantAll(new ArrayList<>(), new ArrayList<>());
             world.index.prefetch(prefetch);

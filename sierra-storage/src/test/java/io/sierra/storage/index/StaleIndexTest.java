@@ -32,7 +32,7 @@ class StaleIndexTest {
     private final Map<Integer, List<Event>> expired = new HashMap<>();
     private IndexModel model = new IndexModel(new Random(1), 15);
 
-    private void expire(IndexWorld world, int... segments) throws IOException {
+    private void expire(IndexFixture world, int... segments) throws IOException {
         for (int segment : segments) {
             expired.computeIfAbsent(segment, model::expire);
             world.index.renew(segment);
@@ -40,7 +40,7 @@ class StaleIndexTest {
     }
 
     /** Segments whose expired events the index still knows. */
-    private Set<Integer> stale(IndexWorld world) throws IOException {
+    private Set<Integer> stale(IndexFixture world) throws IOException {
         Set<Integer> stale = new HashSet<>();
         for (var segment : expired.entrySet()) {
             for (Event event : segment.getValue()) {
@@ -55,12 +55,12 @@ class StaleIndexTest {
     }
 
     private static List<String> ownFiles(Device device, int segment) throws IOException {
-        return device.list(IndexPaths.directory(IndexWorld.BUCKET, segment, segment));
+        return device.list(IndexPaths.directory(IndexFixture.BUCKET, segment, segment));
     }
 
     @Test
     void segment_isRenewedAtOnce_andRunWhenHalfIsStale() throws IOException {
-        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
             world.addSegments(5, EVENTS);
             expire(world, 1, 4);
             world.index.renewRuns();
@@ -69,7 +69,7 @@ class StaleIndexTest {
 
             expire(world, 2);
         }
-        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
             world.settle();
 
             assertThat(stale(world)).isEmpty();
@@ -81,7 +81,7 @@ class StaleIndexTest {
 
     @Test
     void merge_dropsStaleEntries() throws IOException {
-        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
             world.addSegments(4, EVENTS);
             expire(world, 1);
             world.addSegments(4, EVENTS);
@@ -93,7 +93,7 @@ class StaleIndexTest {
 
     @Test
     void renewalDuringAMerge_isNotForgotten() throws IOException {
-        List<IndexWorld> toDisturb = new ArrayList<>();
+        List<IndexFixture> toDisturb = new ArrayList<>();
         Device device =
                 (Device)
                         Proxy.newProxyInstance(
@@ -111,7 +111,7 @@ class StaleIndexTest {
                                         throw e.getCause();
                                     }
                                 });
-        try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
             toDisturb.add(world);
             world.addSegments(2, EVENTS);
 
@@ -124,10 +124,10 @@ class StaleIndexTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void badFileBesideARun_isMadeAgain(boolean isMissing) throws IOException {
-        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
             world.addSegments(2, 5_000);
             expire(world, 0);
-            String path = new IndexFileId(IndexWorld.BUCKET, IndexKind.PARTITION, 0, 0).path();
+            String path = new IndexFileId(IndexFixture.BUCKET, IndexKind.PARTITION, 0, 0).path();
             disk.delete(path);
             if (!isMissing) {
                 try (DeviceFile file = disk.create(path)) {
@@ -154,7 +154,7 @@ class StaleIndexTest {
             model = new IndexModel(random, 15);
             expired.clear();
             boolean isDurable = false;
-            try (IndexWorld world = IndexWorld.open(device, model, FAN_OUT)) {
+            try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
                 world.addSegments(5, EVENTS);
                 device.faults().crashAfter(operations);
                 expire(world, 0, 2, 4);
@@ -168,7 +168,7 @@ class StaleIndexTest {
             }
 
             MemoryDevice after = memory.crash(random);
-            try (IndexWorld world = IndexWorld.open(after, model, FAN_OUT)) {
+            try (IndexFixture world = IndexFixture.open(after, model, FAN_OUT)) {
                 model.checkLive(world.index);
                 if (!isDurable) expire(world, 0, 2, 4); // as the order is not carried out
                 world.index.renewRuns();
@@ -183,11 +183,11 @@ class StaleIndexTest {
 
     @Test
     void check_indexWithoutAHighestVersion_isDamage() throws IOException {
-        try (IndexWorld world = IndexWorld.open(disk, model, FAN_OUT)) {
+        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
             world.addSegments(1, EVENTS);
         }
         var _ = model.expire(0);
-        IndexCheck check = new IndexCheck(disk, IndexWorld.BUCKET);
+        IndexCheck check = new IndexCheck(disk, IndexFixture.BUCKET);
         try (Scratch scratch = new Scratch();
                 ScannedIndex frames = new ScannedIndex(check, 0, scratch, Long.MAX_VALUE)) {
             model.segment(0).forEach(frames.withRoom()::accept);

@@ -35,12 +35,12 @@ abstract class DeviceContract {
     @Test
     void create_writesAndReadsAtAnyOffset() throws IOException {
         try (DeviceFile file = device.create("a")) {
-            ByteBuffer source = Bytes.of("hello");
+            ByteBuffer source = TestBytes.of("hello");
             file.write(source, 1000);
             assertThat(source.hasRemaining()).isFalse();
             assertThat(file.size()).isEqualTo(1005);
-            assertThat(Bytes.read(file, 998, 7)).isEqualTo("\0\0hello");
-            assertThat(Bytes.read(file, 1003, 100)).isEqualTo("lo");
+            assertThat(TestBytes.read(file, 998, 7)).isEqualTo("\0\0hello");
+            assertThat(TestBytes.read(file, 1003, 100)).isEqualTo("lo");
             assertThat(file.read(ByteBuffer.allocate(1), 1005)).isZero();
             assertThat(file.read(ByteBuffer.allocate(1), 5000)).isZero();
         }
@@ -49,9 +49,9 @@ abstract class DeviceContract {
     @Test
     void write_leavesWhatLiesBesideIt() throws IOException {
         try (DeviceFile file = device.create("a")) {
-            file.write(Bytes.of("0123456789"), 0);
-            file.write(Bytes.of("xxAByy").position(2).limit(4), 3);
-            assertThat(Bytes.read(file, 0, 10)).isEqualTo("012AB56789");
+            file.write(TestBytes.of("0123456789"), 0);
+            file.write(TestBytes.of("xxAByy").position(2).limit(4), 3);
+            assertThat(TestBytes.read(file, 0, 10)).isEqualTo("012AB56789");
         }
     }
 
@@ -81,9 +81,9 @@ abstract class DeviceContract {
         assertThatIOException().isThrownBy(() -> device.createUncached("a"));
         try (DeviceFile file = device.open("a")) {
             assertThat(file.size()).isEqualTo(2 << 16);
-            assertThat(Bytes.read(file, (1 << 16) - 1, 2)).isEqualTo("za");
-            file.write(Bytes.of("b"), 1 << 16);
-            assertThat(Bytes.read(file, (1 << 16) - 1, 2)).isEqualTo("zb");
+            assertThat(TestBytes.read(file, (1 << 16) - 1, 2)).isEqualTo("za");
+            file.write(TestBytes.of("b"), 1 << 16);
+            assertThat(TestBytes.read(file, (1 << 16) - 1, 2)).isEqualTo("zb");
         }
     }
 
@@ -106,13 +106,13 @@ abstract class DeviceContract {
 
     @Test
     void openForReading_refusesToWrite() throws IOException {
-        Bytes.createFile(device, "a", "hello");
+        TestBytes.createFile(device, "a", "hello");
         try (DeviceFile file = device.openForReading("a")) {
             assertThatExceptionOfType(NonWritableChannelException.class)
-                    .isThrownBy(() -> file.write(Bytes.of("x"), 0));
+                    .isThrownBy(() -> file.write(TestBytes.of("x"), 0));
             assertThatExceptionOfType(NonWritableChannelException.class)
                     .isThrownBy(() -> file.setSize(0));
-            assertThat(Bytes.read(file, 0, 5)).isEqualTo("hello");
+            assertThat(TestBytes.read(file, 0, 5)).isEqualTo("hello");
         }
     }
 
@@ -122,20 +122,20 @@ abstract class DeviceContract {
         file.close();
         file.close();
         assertThatIOException().isThrownBy(file::size);
-        assertThatIOException().isThrownBy(() -> file.write(Bytes.of("x"), 0));
+        assertThatIOException().isThrownBy(() -> file.write(TestBytes.of("x"), 0));
         assertThatIOException().isThrownBy(file::sync);
     }
 
     @Test
     void setSize_cutsAndExtendsWithZeros() throws IOException {
         try (DeviceFile file = device.create("a")) {
-            file.write(Bytes.of("hello"), 0);
+            file.write(TestBytes.of("hello"), 0);
             file.setSize(2);
             assertThat(file.size()).isEqualTo(2);
             file.setSize(100_000);
             assertThat(file.size()).isEqualTo(100_000);
-            assertThat(Bytes.read(file, 0, 5)).isEqualTo("he\0\0\0");
-            assertThat(Bytes.read(file, 99_999, 5)).isEqualTo("\0");
+            assertThat(TestBytes.read(file, 0, 5)).isEqualTo("he\0\0\0");
+            assertThat(TestBytes.read(file, 99_999, 5)).isEqualTo("\0");
             file.setSize(0);
             assertThat(file.size()).isZero();
         }
@@ -147,25 +147,25 @@ abstract class DeviceContract {
                 Arena arena = Arena.ofShared()) {
             file.setSize(8);
             MemorySegment map = file.map(0, 8, arena);
-            file.write(Bytes.of("ab"), 2);
-            assertThat(Bytes.of(map)).isEqualTo("\0\0ab\0\0\0\0");
-            file.write(Bytes.of("z"), 1_000_000);
-            file.write(Bytes.of("cd"), 6);
-            assertThat(Bytes.of(map)).isEqualTo("\0\0ab\0\0cd");
+            file.write(TestBytes.of("ab"), 2);
+            assertThat(TestBytes.of(map)).isEqualTo("\0\0ab\0\0\0\0");
+            file.write(TestBytes.of("z"), 1_000_000);
+            file.write(TestBytes.of("cd"), 6);
+            assertThat(TestBytes.of(map)).isEqualTo("\0\0ab\0\0cd");
             assertThat(map.isReadOnly()).isTrue();
         }
     }
 
     @Test
     void map_outlivesTheFileAndEndsWithItsArena() throws IOException {
-        Bytes.createFile(device, "a", "hello");
+        TestBytes.createFile(device, "a", "hello");
         MemorySegment map;
         try (Arena arena = Arena.ofShared()) {
             try (DeviceFile file = device.openForReading("a")) {
                 map = file.map(1, 3, arena);
             }
             device.delete("a");
-            assertThat(Bytes.of(map)).isEqualTo("ell");
+            assertThat(TestBytes.of(map)).isEqualTo("ell");
         }
         assertThat(map.scope().isAlive()).isFalse();
     }
@@ -220,11 +220,11 @@ abstract class DeviceContract {
     @Test
     void rename_replacesTheOtherFile() throws IOException {
         device.createDirectories("d");
-        Bytes.createFile(device, "a", "new");
-        Bytes.createFile(device, "d/b", "old");
+        TestBytes.createFile(device, "a", "new");
+        TestBytes.createFile(device, "d/b", "old");
         device.rename("a", "d/b");
         assertThat(device.exists("a")).isFalse();
-        assertThat(Bytes.readFile(device, "d/b")).isEqualTo("new");
+        assertThat(TestBytes.readFile(device, "d/b")).isEqualTo("new");
     }
 
     @Test
@@ -245,11 +245,11 @@ abstract class DeviceContract {
 
     @Test
     void delete_openFile_staysReadable() throws IOException {
-        Bytes.createFile(device, "a", "hello");
+        TestBytes.createFile(device, "a", "hello");
         try (DeviceFile file = device.openForReading("a")) {
             device.delete("a");
             device.create("a").close();
-            assertThat(Bytes.read(file, 0, 5)).isEqualTo("hello");
+            assertThat(TestBytes.read(file, 0, 5)).isEqualTo("hello");
         }
     }
 

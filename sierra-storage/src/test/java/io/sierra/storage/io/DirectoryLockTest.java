@@ -148,7 +148,7 @@ class DirectoryLockTest {
             device.lock();
             device.requireLock();
             try (DeviceFile file = device.open("LOCK")) {
-                file.write(Bytes.of("%-19s\n".formatted(OWN_PID)), 0);
+                file.write(TestBytes.of("%-19s\n".formatted(OWN_PID)), 0);
             }
             assertThatIOException()
                     .isThrownBy(device::requireLock)
@@ -178,15 +178,15 @@ class DirectoryLockTest {
         Process parent = new ProcessBuilder("sh", "-c", "sleep 0 & echo $!; exec sleep 60").start();
         try (BufferedReader output = parent.inputReader()) {
             long child = Long.parseLong(output.readLine());
-            while (!ProcessLife.of(child).isEmpty()) {
+            while (!ProcessIdentity.of(child).isEmpty()) {
                 Thread.sleep(10);
             }
             assertThat(Path.of("/proc/" + child)).exists();
-            assertThat(ProcessLife.of(parent.pid())).isNotEmpty();
+            assertThat(ProcessIdentity.of(parent.pid())).isNotEmpty();
         } finally {
             parent.destroyForcibly().waitFor();
         }
-        assertThat(ProcessLife.of(parent.pid())).isEmpty();
+        assertThat(ProcessIdentity.of(parent.pid())).isEmpty();
     }
 
     private String lockInOtherProcess() throws Exception {

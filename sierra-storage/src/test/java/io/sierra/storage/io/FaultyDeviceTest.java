@@ -53,35 +53,35 @@ class FaultyDeviceTest extends DeviceContract {
     void shortenWrite_writesAPartAndFails() throws IOException {
         DeviceFile file = device.create("a");
         faults.shortenWrite(2, 3);
-        file.write(Bytes.of("one"), 0);
-        assertThatIOException().isThrownBy(() -> file.write(Bytes.of("three"), 3));
-        assertThat(Bytes.readFile(device, "a")).isEqualTo("onethr");
-        file.write(Bytes.of("three"), 3);
-        assertThat(Bytes.readFile(device, "a")).isEqualTo("onethree");
+        file.write(TestBytes.of("one"), 0);
+        assertThatIOException().isThrownBy(() -> file.write(TestBytes.of("three"), 3));
+        assertThat(TestBytes.readFile(device, "a")).isEqualTo("onethr");
+        file.write(TestBytes.of("three"), 3);
+        assertThat(TestBytes.readFile(device, "a")).isEqualTo("onethree");
     }
 
     @Test
     void setUsableBytes_fillsTheDiskAndMakesRoomAgain() throws IOException {
         DeviceFile file = device.create("a");
         faults.setUsableBytes(4);
-        file.write(Bytes.of("123"), 0);
+        file.write(TestBytes.of("123"), 0);
         assertThat(device.usableBytes()).isEqualTo(1);
         assertThatIOException()
-                .isThrownBy(() -> file.write(Bytes.of("456"), 3))
+                .isThrownBy(() -> file.write(TestBytes.of("456"), 3))
                 .withMessageContaining("No space left");
         assertThat(device.usableBytes()).isZero();
-        assertThat(Bytes.readFile(device, "a")).isEqualTo("1234");
+        assertThat(TestBytes.readFile(device, "a")).isEqualTo("1234");
         faults.setUsableBytes(100);
-        file.write(Bytes.of("456"), 3);
-        assertThat(Bytes.readFile(device, "a")).isEqualTo("123456");
+        file.write(TestBytes.of("456"), 3);
+        assertThat(TestBytes.readFile(device, "a")).isEqualTo("123456");
     }
 
     @Test
     void crashAfter_failsEverythingFromThenOn() throws IOException {
         DeviceFile file = device.create("a");
         faults.crashAfter(1);
-        file.write(Bytes.of("1"), 0);
-        assertThatIOException().isThrownBy(() -> file.write(Bytes.of("2"), 1));
+        file.write(TestBytes.of("1"), 0);
+        assertThatIOException().isThrownBy(() -> file.write(TestBytes.of("2"), 1));
         assertThatIOException().isThrownBy(file::sync);
         assertThatIOException().isThrownBy(device::usableBytes);
     }
@@ -97,7 +97,7 @@ class FaultyDeviceTest extends DeviceContract {
                         return null;
                     });
             pause.awaitReached();
-            file.write(Bytes.of("meanwhile"), 0);
+            file.write(TestBytes.of("meanwhile"), 0);
             file.sync();
             assertThat(sync.isDone()).isFalse();
             pause.release();
@@ -107,25 +107,25 @@ class FaultyDeviceTest extends DeviceContract {
 
     @Test
     void setReadOnlyAfter_refusesChangesAndServesReads() throws IOException {
-        Bytes.createFile(device, "a", "abc");
+        TestBytes.createFile(device, "a", "abc");
         DeviceFile file = device.open("a");
         faults.setReadOnlyAfter(1);
         file.sync();
         assertThatIOException()
-                .isThrownBy(() -> file.write(Bytes.of("x"), 0))
+                .isThrownBy(() -> file.write(TestBytes.of("x"), 0))
                 .withMessageContaining("Read-only file system");
         assertThatIOException().isThrownBy(() -> device.create("b"));
         assertThatIOException().isThrownBy(() -> device.delete("a"));
-        assertThat(Bytes.readFile(device, "a")).isEqualTo("abc");
+        assertThat(TestBytes.readFile(device, "a")).isEqualTo("abc");
         assertThat(faults.hits()).isEqualTo(3);
         faults.heal();
-        file.write(Bytes.of("x"), 0);
+        file.write(TestBytes.of("x"), 0);
     }
 
     @Test
     void flipBits_changesOneByte() throws IOException {
-        Bytes.createFile(device, "a", "abc");
+        TestBytes.createFile(device, "a", "abc");
         device.flipBits("a", 1, 0x01);
-        assertThat(Bytes.readFile(device, "a")).isEqualTo("acc");
+        assertThat(TestBytes.readFile(device, "a")).isEqualTo("acc");
     }
 }

@@ -39,14 +39,14 @@ class MappingCacheTest {
 
     @BeforeEach
     void createFiles() throws IOException {
-        for (String name : List.of("a", "b", "c")) Bytes.createFile(device, name, "file " + name);
+        for (String name : List.of("a", "b", "c")) TestBytes.createFile(device, name, "file " + name);
     }
 
     @Test
     void acquire_twice_sharesTheMapping() throws IOException {
         try (Lease first = cache.acquire("a");
                 Lease second = cache.acquire("a")) {
-            assertThat(Bytes.of(first.segment())).isEqualTo("file a");
+            assertThat(TestBytes.of(first.segment())).isEqualTo("file a");
             assertThat(second.segment()).isSameAs(first.segment());
         }
         cache.acquire("a").close();
@@ -84,7 +84,7 @@ class MappingCacheTest {
 
     @Test
     void tryRetain_afterTheLastRelease_isRefused() {
-        Mapping mapping = new Mapping("a");
+        FileMapping mapping = new FileMapping("a");
         assertThat(mapping.release()).isFalse();
         assertThat(mapping.tryRetain()).isTrue();
         assertThat(mapping.release()).isFalse();
@@ -109,7 +109,7 @@ class MappingCacheTest {
     void invalidate_idle_unmapsAtOnceAndMapsAnew() throws IOException {
         MemorySegment old = use("a");
         device.delete("a");
-        Bytes.createFile(device, "a", "longer file a");
+        TestBytes.createFile(device, "a", "longer file a");
         cache.invalidate("a");
         assertThat(old.scope().isAlive()).isFalse();
         assertThat(use("a").byteSize()).isEqualTo(13);
@@ -124,10 +124,10 @@ class MappingCacheTest {
         cache.invalidate("a");
         try (Lease fresh = cache.acquire("a")) {
             assertThat(fresh.segment()).isNotSameAs(segment);
-            assertThat(Bytes.of(segment)).isEqualTo("file a");
+            assertThat(TestBytes.of(segment)).isEqualTo("file a");
             old.close();
             assertThat(segment.scope().isAlive()).isFalse();
-            assertThat(Bytes.of(fresh.segment())).isEqualTo("file a");
+            assertThat(TestBytes.of(fresh.segment())).isEqualTo("file a");
         }
         cache.invalidate("never mapped");
         assertThat(cache.counters().mappedBytes()).isEqualTo(6);
@@ -153,7 +153,7 @@ class MappingCacheTest {
             try (Lease fresh = file.acquire()) {
                 assertThat(fresh.segment()).isNotSameAs(old.segment());
             }
-            assertThat(Bytes.of(old.segment())).isEqualTo("file a");
+            assertThat(TestBytes.of(old.segment())).isEqualTo("file a");
         }
         assertThat(cache.counters().mappings()).isEqualTo(1);
     }
@@ -169,7 +169,7 @@ class MappingCacheTest {
         use("c");
         assertThat(old.scope().isAlive()).isFalse();
         try (Lease fresh = file.acquire()) {
-            assertThat(Bytes.of(fresh.segment())).isEqualTo("file a");
+            assertThat(TestBytes.of(fresh.segment())).isEqualTo("file a");
         }
     }
 
@@ -188,7 +188,7 @@ class MappingCacheTest {
         assertThatIOException().isThrownBy(() -> cache.acquire("a"));
         assertThatIOException().isThrownBy(() -> cache.acquire("missing"));
         assertThat(cache.counters()).isEqualTo(new Counters(0, 2, 0, 0, 0));
-        assertThat(Bytes.of(use("a"))).isEqualTo("file a");
+        assertThat(TestBytes.of(use("a"))).isEqualTo("file a");
     }
 
     @Test
@@ -196,7 +196,7 @@ class MappingCacheTest {
         FutureTask<String> bystander =
                 new FutureTask<>(() -> {
                     try (Lease lease = cache.acquire("a")) {
-                        return Bytes.of(lease.segment());
+                        return TestBytes.of(lease.segment());
                     }
                 });
         Thread thread = new Thread(bystander);
@@ -235,7 +235,7 @@ class MappingCacheTest {
         try (Device files = FileDevice.open(directory);
                 ExecutorService threads = Executors.newFixedThreadPool(4)) {
             MappingCache hammered = new MappingCache(files, 3);
-            for (int i = 0; i < 8; i++) Bytes.createFile(files, "f" + i, "file " + i);
+            for (int i = 0; i < 8; i++) TestBytes.createFile(files, "f" + i, "file " + i);
             List<MappingCache.MappedFile> mapped =
                     IntStream.range(0, 8).mapToObj(i -> hammered.file("f" + i)).toList();
             List<Future<Void>> results = new ArrayList<>();
@@ -258,7 +258,7 @@ class MappingCacheTest {
         try (FileDevice files = FileDevice.open(directory);
                 ExecutorService threads = Executors.newFixedThreadPool(2);
                 MappingCache small = new MappingCache(files, 1)) {
-            for (String name : List.of("a", "b", "grows")) Bytes.createFile(files, name, name);
+            for (String name : List.of("a", "b", "grows")) TestBytes.createFile(files, name, name);
             AtomicBoolean end = new AtomicBoolean();
             List<Future<?>> evicting = new ArrayList<>();
             for (String name : List.of("a", "b")) {
@@ -299,9 +299,9 @@ class MappingCacheTest {
                 boolean byPath = random.nextBoolean();
                 try (Lease lease =
                         byPath ? cache.acquire("f" + file) : mapped.get(file).acquire()) {
-                    assertThat(Bytes.of(lease.segment())).isEqualTo("file " + file);
+                    assertThat(TestBytes.of(lease.segment())).isEqualTo("file " + file);
                     if (random.nextInt(10) == 0) cache.invalidate("f" + random.nextInt(8));
-                    assertThat(Bytes.of(lease.segment())).isEqualTo("file " + file);
+                    assertThat(TestBytes.of(lease.segment())).isEqualTo("file " + file);
                 }
             }
             return null;

@@ -1,6 +1,6 @@
 package io.sierra.storage.io;
 
-import io.sierra.storage.io.MemoryNames.RegularFile;
+import io.sierra.storage.io.MemoryDirectoryTree.RegularFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Files take their full size in memory, holes included.
  */
 public final class MemoryDevice implements Device {
-    private final MemoryNames names;
+    private final MemoryDirectoryTree names;
 
     /** Other disks by the names of their directories; a crash or a copy has none. */
     private final Map<String, Device> mounts = new ConcurrentHashMap<>();
@@ -36,7 +36,7 @@ public final class MemoryDevice implements Device {
 
     /** An empty disk. */
     public MemoryDevice() {
-        this(new MemoryNames(MemoryRoom.unlimited()));
+        this(new MemoryDirectoryTree(MemoryDiskSpace.unlimited()));
     }
 
     /**
@@ -44,29 +44,29 @@ public final class MemoryDevice implements Device {
      * much room again until the next sync.
      */
     public static MemoryDevice copyingOnWrite() {
-        return new MemoryDevice(new MemoryNames(MemoryRoom.unlimited(/* copiesOnWrite= */ true)));
+        return new MemoryDevice(new MemoryDirectoryTree(MemoryDiskSpace.unlimited(/* copiesOnWrite= */ true)));
     }
 
-    private MemoryDevice(MemoryNames names) {
+    private MemoryDevice(MemoryDirectoryTree names) {
         this.names = names;
     }
 
     /** Ends this device and returns it as it looks after a power loss. */
     public MemoryDevice crash(RandomGenerator random) {
-        return crash(new Survival.Random(random));
+        return crash(new CrashPolicy.Random(random));
     }
 
     /** Like {@link #crash}, without any unsynced data. */
     public MemoryDevice crashLosingAllUnsynced() {
-        return crash(new Survival.Nothing());
+        return crash(new CrashPolicy.Nothing());
     }
 
     /** Like {@link #crash}, with everything still there: the end of a process, not of the power. */
     public MemoryDevice crashKeepingAllUnsynced() {
-        return crash(new Survival.Everything());
+        return crash(new CrashPolicy.Everything());
     }
 
-    private synchronized MemoryDevice crash(Survival survival) {
+    private synchronized MemoryDevice crash(CrashPolicy survival) {
         crashed = true;
         return new MemoryDevice(names.crash(survival));
     }
@@ -109,7 +109,7 @@ public final class MemoryDevice implements Device {
      */
     public synchronized boolean flipBits(String path, long fileOffset, int mask)
             throws IOException {
-        MemoryImage file = names.file(DevicePath.check(path));
+        MemoryFileImage file = names.file(DevicePath.check(path));
         PackedTable pieces =
                 PackedTable.read(new MemoryFile(this, describe(path), file, /* writable= */ false));
         if (pieces == null) {
@@ -124,7 +124,7 @@ public final class MemoryDevice implements Device {
     }
 
     /** Whether a file has this name, which is that of {@link #describe}, and these bytes. */
-    synchronized boolean leadsTo(String name, MemoryImage image) {
+    synchronized boolean leadsTo(String name, MemoryFileImage image) {
         return names.get(name.substring(describe("").length())) instanceof RegularFile file
                 && file.image == image;
     }
@@ -166,7 +166,7 @@ public final class MemoryDevice implements Device {
     @Override
     public synchronized Optional<String> linkTarget(String path) throws IOException {
         requirePower();
-        return names.get(DevicePath.check(path)) instanceof MemoryNames.Link link
+        return names.get(DevicePath.check(path)) instanceof MemoryDirectoryTree.Link link
                 ? Optional.of(link.target)
                 : Optional.empty();
     }

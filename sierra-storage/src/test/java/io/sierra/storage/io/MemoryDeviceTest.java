@@ -23,7 +23,7 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void crash_keepsWhatWasSynced() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::synced)) {
-            assertThat(Bytes.readFile(after, "a")).isEqualTo("old");
+            assertThat(TestBytes.readFile(after, "a")).isEqualTo("old");
         }
     }
 
@@ -31,7 +31,7 @@ class MemoryDeviceTest extends DeviceContract {
     void crash_decidesAboutEachUnsyncedSector() throws IOException {
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::overwrittenSectors)) {
-            String text = Bytes.readFile(after, "a");
+            String text = TestBytes.readFile(after, "a");
             assertThat(text).hasSize(1536);
             for (int i = 0; i < 1536; i += 512) {
                 assertThat(text.substring(i, i + 512)).isIn("o".repeat(512), "n".repeat(512));
@@ -47,7 +47,7 @@ class MemoryDeviceTest extends DeviceContract {
     void crash_sectorWrittenTwice_holdsAnyOfItsContents() throws IOException {
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::overwrittenTwice)) {
-            String text = Bytes.readFile(after, "a");
+            String text = TestBytes.readFile(after, "a");
             assertThat(text).matches("(o{512}|m{512}|n{512}){2}");
             seen.add("" + text.charAt(0) + text.charAt(512));
         }
@@ -59,7 +59,7 @@ class MemoryDeviceTest extends DeviceContract {
     void crash_unsyncedGrowth_hasAnyLengthInBetween() throws IOException {
         Set<Integer> lengths = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::grown)) {
-            String text = Bytes.readFile(after, "a");
+            String text = TestBytes.readFile(after, "a");
             assertThat(text).startsWith("old").matches("old[n\0]*");
             lengths.add(text.length());
         }
@@ -71,7 +71,7 @@ class MemoryDeviceTest extends DeviceContract {
         String old = "o".repeat(2000);
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::cut)) {
-            seen.add(Bytes.readFile(after, "a"));
+            seen.add(TestBytes.readFile(after, "a"));
         }
         assertThat(seen).containsExactlyInAnyOrder(old, old.substring(0, 700));
     }
@@ -79,7 +79,7 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void crash_cutAndRewritten_showsNoOldBytesBehindTheCutIfItSurvived() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::cutAndRewritten)) {
-            String text = Bytes.readFile(after, "a");
+            String text = TestBytes.readFile(after, "a");
             if (text.length() == 2000 && text.substring(700).equals("o".repeat(1300))) continue;
             assertThat(text).matches("o{700}[n\0]*");
         }
@@ -91,7 +91,7 @@ class MemoryDeviceTest extends DeviceContract {
         Set<Character> kept = new HashSet<>();
         Set<Character> lost = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::writtenCutAndRewritten)) {
-            String text = Bytes.readFile(after, "a");
+            String text = TestBytes.readFile(after, "a");
             if (text.matches("[om]{2048}")) {
                 lost.add(text.charAt(1024));
             } else {
@@ -106,7 +106,7 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void crash_cutAndSynced_isOver() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::cutSyncedAndRewritten)) {
-            assertThat(Bytes.readFile(after, "a")).isEqualTo("o".repeat(700) + "n".repeat(1300));
+            assertThat(TestBytes.readFile(after, "a")).isEqualTo("o".repeat(700) + "n".repeat(1300));
         }
     }
 
@@ -123,7 +123,7 @@ class MemoryDeviceTest extends DeviceContract {
     void crash_unsyncedRename_isAtomic() throws IOException {
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::unsyncedRename)) {
-            seen.add(after.list("") + Bytes.readFile(after, "a"));
+            seen.add(after.list("") + TestBytes.readFile(after, "a"));
         }
         assertThat(seen).containsExactlyInAnyOrder("[a]new", "[a, tmp]old");
     }
@@ -158,12 +158,12 @@ class MemoryDeviceTest extends DeviceContract {
 
     @Test
     void crash_losingOrKeepingAll_isExact() throws IOException {
-        assertThat(Bytes.readFile(grown().crashLosingAllUnsynced(), "a")).isEqualTo("old");
-        assertThat(Bytes.readFile(grown().crashKeepingAllUnsynced(), "a"))
+        assertThat(TestBytes.readFile(grown().crashLosingAllUnsynced(), "a")).isEqualTo("old");
+        assertThat(TestBytes.readFile(grown().crashKeepingAllUnsynced(), "a"))
                 .isEqualTo("old" + "n".repeat(1997));
-        assertThat(Bytes.readFile(overwrittenTwice().crashLosingAllUnsynced(), "a"))
+        assertThat(TestBytes.readFile(overwrittenTwice().crashLosingAllUnsynced(), "a"))
                 .isEqualTo("o".repeat(1024));
-        assertThat(Bytes.readFile(overwrittenTwice().crashKeepingAllUnsynced(), "a"))
+        assertThat(TestBytes.readFile(overwrittenTwice().crashKeepingAllUnsynced(), "a"))
                 .isEqualTo("n".repeat(1024));
         assertThat(cut().crashLosingAllUnsynced().openForReading("a").size()).isEqualTo(2000);
         assertThat(cut().crashKeepingAllUnsynced().openForReading("a").size()).isEqualTo(700);
@@ -172,13 +172,13 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void crash_leavesNothingUnsynced() throws IOException {
         MemoryDevice first = grown().crashKeepingAllUnsynced();
-        assertThat(Bytes.readFile(first.crashLosingAllUnsynced(), "a")).hasSize(2000);
+        assertThat(TestBytes.readFile(first.crashLosingAllUnsynced(), "a")).hasSize(2000);
     }
 
     @Test
     void crash_sameSeed_sameDisk() throws IOException {
-        String once = Bytes.readFile(overwrittenSectors().crash(random(7)), "a");
-        String again = Bytes.readFile(overwrittenSectors().crash(random(7)), "a");
+        String once = TestBytes.readFile(overwrittenSectors().crash(random(7)), "a");
+        String again = TestBytes.readFile(overwrittenSectors().crash(random(7)), "a");
         assertThat(again).isEqualTo(once);
     }
 
@@ -189,12 +189,12 @@ class MemoryDeviceTest extends DeviceContract {
         try (Arena arena = Arena.ofShared()) {
             MemorySegment map = file.map(0, 3, arena);
             device.crashKeepingAllUnsynced();
-            assertThatIOException().isThrownBy(() -> file.write(Bytes.of("x"), 0));
+            assertThatIOException().isThrownBy(() -> file.write(TestBytes.of("x"), 0));
             assertThatIOException().isThrownBy(file::sync);
             assertThatIOException().isThrownBy(() -> device.open("a"));
             assertThatIOException().isThrownBy(() -> device.syncDirectory(""));
             assertThatIOException().isThrownBy(() -> device.exists("a"));
-            assertThat(Bytes.of(map)).isEqualTo("old");
+            assertThat(TestBytes.of(map)).isEqualTo("old");
         }
     }
 
@@ -202,8 +202,8 @@ class MemoryDeviceTest extends DeviceContract {
     void flipBits_isSeenAndSurvives() throws IOException {
         MemoryDevice device = synced();
         device.flipBits("a", 1, 1);
-        assertThat(Bytes.readFile(device, "a")).isEqualTo("omd");
-        assertThat(Bytes.readFile(device.crashLosingAllUnsynced(), "a")).isEqualTo("omd");
+        assertThat(TestBytes.readFile(device, "a")).isEqualTo("omd");
+        assertThat(TestBytes.readFile(device.crashLosingAllUnsynced(), "a")).isEqualTo("omd");
     }
 
     /** On ext4 and XFS the pages count as written, and no later sync writes them. */
@@ -212,13 +212,13 @@ class MemoryDeviceTest extends DeviceContract {
         MemoryDevice device = syncedFile("o".repeat(1024));
         FaultyDevice faulty = new FaultyDevice(device);
         DeviceFile file = faulty.open("a");
-        file.write(Bytes.of("n".repeat(1024)), 0);
+        file.write(TestBytes.of("n".repeat(1024)), 0);
         faulty.faults().failOnce(Faults.Operation.SYNC, 1);
         assertThatIOException().isThrownBy(file::sync);
-        file.write(Bytes.of("m".repeat(512)), 512);
+        file.write(TestBytes.of("m".repeat(512)), 512);
         file.sync();
-        assertThat(Bytes.readFile(device, "a")).isEqualTo("n".repeat(512) + "m".repeat(512));
-        assertThat(Bytes.readFile(device.crashLosingAllUnsynced(), "a"))
+        assertThat(TestBytes.readFile(device, "a")).isEqualTo("n".repeat(512) + "m".repeat(512));
+        assertThat(TestBytes.readFile(device.crashLosingAllUnsynced(), "a"))
                 .isEqualTo("o".repeat(512) + "m".repeat(512));
     }
 
@@ -227,7 +227,7 @@ class MemoryDeviceTest extends DeviceContract {
         Set<Character> forgotten = new HashSet<>();
         for (MemoryDevice after :
                 allCrashesOf(MemoryDeviceTest::halfWrittenAgainAfterAFailedSync)) {
-            String text = Bytes.readFile(after, "a");
+            String text = TestBytes.readFile(after, "a");
             forgotten.add(text.charAt(0));
             assertThat(text.substring(512)).isEqualTo("x".repeat(512));
         }
@@ -239,7 +239,7 @@ class MemoryDeviceTest extends DeviceContract {
     void failedSync_ofACutFile_bringsNothingBackThatIsBehindTheCut() throws IOException {
         for (MemoryDevice after :
                 allCrashesOf(MemoryDeviceTest::cutWithAFailedSyncGrownAndCutAgain)) {
-            assertThat(Bytes.readFile(after, "a")).matches("o{700}\0*");
+            assertThat(TestBytes.readFile(after, "a")).matches("o{700}\0*");
         }
     }
 
@@ -248,14 +248,14 @@ class MemoryDeviceTest extends DeviceContract {
         MemoryDevice device = syncedFile("o".repeat(5_000));
         device.setUsableBytes(4_096);
         DeviceFile file = device.open("a");
-        file.write(Bytes.of("n".repeat(8_192)), 0); // overwrites existing bytes
+        file.write(TestBytes.of("n".repeat(8_192)), 0); // overwrites existing bytes
         assertThat(device.usableBytes()).isEqualTo(4_096);
         file.setSize(1 << 20);
         assertThat(device.usableBytes()).isEqualTo(4_096);
         assertThatIOException()
-                .isThrownBy(() -> file.write(Bytes.of("n".repeat(8_192)), 8_192))
+                .isThrownBy(() -> file.write(TestBytes.of("n".repeat(8_192)), 8_192))
                 .withMessageContaining("No space left");
-        assertThat(Bytes.read(file, 8_192, 8_192))
+        assertThat(TestBytes.read(file, 8_192, 8_192))
                 .isEqualTo("n".repeat(4_096) + "\0".repeat(4_096));
         assertThatIOException().isThrownBy(() -> device.create("b"));
         device.delete("a");
@@ -267,8 +267,8 @@ class MemoryDeviceTest extends DeviceContract {
     void copy_isAnotherDisk() throws IOException {
         MemoryDevice device = grown();
         MemoryDevice copy = device.copy();
-        device.open("a").write(Bytes.of("x"), 0);
-        assertThat(Bytes.readFile(copy.crashLosingAllUnsynced(), "a"))
+        device.open("a").write(TestBytes.of("x"), 0);
+        assertThat(TestBytes.readFile(copy.crashLosingAllUnsynced(), "a"))
                 .isEqualTo("old" + "n".repeat(1997));
     }
 
@@ -296,7 +296,7 @@ class MemoryDeviceTest extends DeviceContract {
     private static MemoryDevice syncedFile(String text) throws IOException {
         MemoryDevice device = new MemoryDevice();
         try (DeviceFile file = device.create("a")) {
-            file.write(Bytes.of(text), 0);
+            file.write(TestBytes.of(text), 0);
             file.sync();
         }
         device.syncDirectory("");
@@ -305,15 +305,15 @@ class MemoryDeviceTest extends DeviceContract {
 
     private static MemoryDevice overwrittenSectors() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(1536));
-        device.open("a").write(Bytes.of("n".repeat(1536)), 0);
+        device.open("a").write(TestBytes.of("n".repeat(1536)), 0);
         return device;
     }
 
     private static MemoryDevice overwrittenTwice() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(1024));
         try (DeviceFile file = device.open("a")) {
-            file.write(Bytes.of("m".repeat(1024)), 0);
-            file.write(Bytes.of("n".repeat(1024)), 0);
+            file.write(TestBytes.of("m".repeat(1024)), 0);
+            file.write(TestBytes.of("n".repeat(1024)), 0);
         }
         return device;
     }
@@ -322,7 +322,7 @@ class MemoryDeviceTest extends DeviceContract {
         MemoryDevice device = overwrittenTwice();
         failSync(device);
         try (DeviceFile file = device.open("a")) {
-            file.write(Bytes.of("x".repeat(512)), 512);
+            file.write(TestBytes.of("x".repeat(512)), 512);
             file.sync();
         }
         return device;
@@ -347,7 +347,7 @@ class MemoryDeviceTest extends DeviceContract {
 
     private static MemoryDevice grown() throws IOException {
         MemoryDevice device = synced();
-        device.open("a").write(Bytes.of("n".repeat(1997)), 3);
+        device.open("a").write(TestBytes.of("n".repeat(1997)), 3);
         return device;
     }
 
@@ -359,16 +359,16 @@ class MemoryDeviceTest extends DeviceContract {
 
     private static MemoryDevice cutAndRewritten() throws IOException {
         MemoryDevice device = cut();
-        device.open("a").write(Bytes.of("n".repeat(1300)), 700);
+        device.open("a").write(TestBytes.of("n".repeat(1300)), 700);
         return device;
     }
 
     private static MemoryDevice writtenCutAndRewritten() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(2048));
         try (DeviceFile file = device.open("a")) {
-            file.write(Bytes.of("m".repeat(2048)), 0);
+            file.write(TestBytes.of("m".repeat(2048)), 0);
             file.setSize(1024);
-            file.write(Bytes.of("n".repeat(1024)), 1024);
+            file.write(TestBytes.of("n".repeat(1024)), 1024);
         }
         return device;
     }
@@ -389,7 +389,7 @@ class MemoryDeviceTest extends DeviceContract {
         MemoryDevice device = cut();
         try (DeviceFile file = device.open("a")) {
             file.sync();
-            file.write(Bytes.of("n".repeat(1300)), 700);
+            file.write(TestBytes.of("n".repeat(1300)), 700);
             file.sync();
         }
         return device;
@@ -406,7 +406,7 @@ class MemoryDeviceTest extends DeviceContract {
     private static MemoryDevice unsyncedRename() throws IOException {
         MemoryDevice device = synced();
         try (DeviceFile file = device.create("tmp")) {
-            file.write(Bytes.of("new"), 0);
+            file.write(TestBytes.of("new"), 0);
             file.sync();
         }
         device.syncDirectory("");

@@ -14,14 +14,14 @@ public final class MemoryFile implements DeviceFile {
 
     private final MemoryDevice device;
     private final String name;
-    private final MemoryImage image;
+    private final MemoryFileImage image;
     private final boolean writable;
     private volatile boolean closed;
 
     /** Failed syncs of the file that this handle has reported. */
     private int toldFailures;
 
-    MemoryFile(MemoryDevice device, String name, MemoryImage image, boolean writable) {
+    MemoryFile(MemoryDevice device, String name, MemoryFileImage image, boolean writable) {
         this.device = device;
         this.name = name;
         this.image = image;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * kept, since a sector rarely has more than a few between two syncs.
  */
 final class SectorHistory {
-    private static final byte[] ZEROS = new byte[MemoryImage.SECTOR_BYTES];
+    private static final byte[] ZEROS = new byte[MemoryFileImage.SECTOR_BYTES];
 
     /** The synced one first, without the newest. */
     private final List<byte[]> contents = new ArrayList<>(1);
@@ -37,7 +37,7 @@ final class SectorHistory {
 
     private static byte[] firstBytesOf(byte[] content, int lengthBytes) {
         if (lengthBytes == 0) return ZEROS;
-        byte[] bytes = new byte[MemoryImage.SECTOR_BYTES];
+        byte[] bytes = new byte[MemoryFileImage.SECTOR_BYTES];
         System.arraycopy(content, 0, bytes, 0, lengthBytes);
         return bytes;
     }
@@ -48,7 +48,7 @@ final class SectorHistory {
     }
 
     /** Content after a power loss; null if reads see the same. */
-    byte @Nullable [] afterCrash(Survival survival, boolean cutIsLost) {
+    byte @Nullable [] afterCrash(CrashPolicy survival, boolean cutIsLost) {
         List<byte[]> before = uncut;
         if (cutIsLost && before != null) return before.get(survival.version(before.size()));
         int version = survival.version(contents.size() + 1);

@@ -1,0 +1,102 @@
+package io.sierra.storage.catalogue;
+
+import io.sierra.storage.index.PacedWriting;
+import io.sierra.storage.index.WritePace;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Writes files of a catalogue. Unfinished files have another name, and are deleted. */
+final class CatalogueFileWriter {
+    private final Device device;
+    private final BooleanSupplier cancelled;
+
+    /** Writes to a device until {@code cancelled}, which is asked now and then. */
+    CatalogueFileWriter(Device device, BooleanSupplier cancelled) {
+        this.device = device;
+        this.cancelled = cancelled;
+    }
+
+    /** Makes a file durable, name included. */
+    void write(CatalogueFileId id, RowCursor rows, Supplier<WritePace> pace) throws IOException {
+        write(id, id.path(), rows, pace);
+    }
+
+    /** Does the same under another name in the catalogue's directory. */
+    void write(CatalogueFileId id, String path, RowCursor rows, Supplier<WritePace> pace)
+            throws IOException {
+        String directory = CatalogueFileId.directory(id.bucketId());
+        String temporaryPath = path + AtomicFile.TEMPORARY_SUFFIX;
+        device.createDirectories(directory);
+        device.delete(temporaryPath);
+        boolean isWritten = false;
+        try {
+            try (DeviceFile file = device.create(temporaryPath)) {
+                new Writing(id, file, pace).run(rows);
+            }
+            device.rename(temporaryPath, path);
+            isWritten = true;
+        } finally {
+            if (!isWritten) device.delete(temporaryPath);
+        }
+        device.syncDirectory(directory);
+    }
+
+    private final class Writing {
+        private final CatalogueFileId id;
+        private final DeviceFile file;
+        private final PacedWriting pacing;
+        private final ByteBuffer block = RowBlock.newBuffer();
+        private long blockCount;
+        private long firstNanos = Long.MAX_VALUE;
+        private long lastNanos = Long.MIN_VALUE;
+
+        Writing(CatalogueFileId id, DeviceFile file, Supplier<WritePace> pace) {
+            this.id = id;
+            this.file = file;
+            this.pacing = new PacedWriting(file, pace);
+        }
+
+        void run(RowCursor rows) throws IOException {
+            PrefixSumBuilder sums = new PrefixSumBuilder();
+            for (CatalogueRow row = rows.next(); row != null; row = rows.next()) {
+                if (row.kind() == RowKind.SEGMENT) {
+                    firstNanos = Math.min(firstNanos, row.value(0));
+                    lastNanos = Math.max(lastNanos, row.value(1));
+                }
+                if (put(row)) sums.beginBlock(blockCount);
+                sums.add(row);
+            }
+            RowCursor last = sums.rows();
+            for (CatalogueRow row = last.next(); row != null; row = last.next()) {
+                var _ = put(row);
+            }
+            if (!RowBlock.isEmpty(block)) writeBlock();
+            file.write(new CatalogueFileHeader(id, blockCount, firstNanos, lastNanos).encode(), 0);
+            file.sync();
+            pacing.end(CatalogueFile.offsetOf(blockCount));
+        }
+
+        /** Returns whether the row has begun another block. */
+        private boolean put(CatalogueRow row) throws IOException {
+            if (RowBlock.put(block, row)) return false;
+            writeBlock();
+            row.putInto(block);
+            return true;
+        }
+
+        private void writeBlock() throws IOException {
+            if (cancelled.getAsBoolean()) {
+                throw new IOException("building the stream list was canceled");
+            }
+            RowBlock.seal(block, id, blockCount);
+            file.write(block, CatalogueFile.offsetOf(blockCount++));
+            RowBlock.reset(block);
+            pacing.keepPace(CatalogueFile.offsetOf(blockCount));
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.sierra.storage.catalogue;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Sorted rows in memory, in the format of a file. */
+final class PackedRowBuffer {
+    private final List<ByteBuffer> blocks = new ArrayList<>();
+
+    /** Adds a row that comes after all others. */
+    void add(CatalogueRow row) {
+        if (blocks.isEmpty() || !RowBlock.put(blocks.getLast(), row)) {
+            blocks.add(RowBlock.newBuffer());
+            row.putInto(blocks.getLast());
+        }
+    }
+
+    RowCursor cursor() {
+        return new RowCursor() {
+            private int nextBlock;
+            private @Nullable ByteBuffer block;
+
+            @Override
+            public @Nullable CatalogueRow next() {
+                while (block == null || !block.hasRemaining()) {
+                    if (nextBlock == blocks.size()) return null;
+                    block = RowBlock.rowsOf(blocks.get(nextBlock++));
+                }
+                return RowBlock.next(block);
+            }
+        };
+    }
+}

@@ -1,0 +1,109 @@
+package io.sierra.storage.catalogue;
+
+import io.sierra.storage.read.EventView;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import org.agrona.collections.IntArrayList;
+
+/**
+ * Gathers a row of its stream for each event, as bytes, and sorts them. Names mostly begin alike
+ * and soon differ, so a few bytes of each at a time are sorted as numbers.
+ */
+final class StreamRowSorter {
+    /** Bits of a sort key that tell the row; the others are bytes of its name, and their number. */
+    private static final int INDEX_BITS = 21;
+
+    private static final int KEY_BYTES = 5;
+    private static final int LENGTH_BITS = 3;
+
+    /** Most rows that can be sorted. */
+    static final int MAX_ROWS = 1 << INDEX_BITS;
+
+    private ByteBuffer rows = ByteBuffer.allocate(0);
+    private final IntArrayList offsets = new IntArrayList();
+
+    void add(EventView event) {
+        int nameLength = event.streamIdLengthBytes();
+        makeRoom(CatalogueRow.HEAD_BYTES + nameLength + (1 + RowKind.STREAM.valueCount()) * Long.BYTES);
+        offsets.addInt(rows.position());
+        rows.put((byte) RowKind.STREAM.code()).put((byte) nameLength);
+        event.copyStreamId(rows.array(), rows.position());
+        rows.position(rows.position() + nameLength).putLong(event.partitionId());
+        rows.putLong(event.partitionKeyMostSignificantBits());
+        rows.putLong(event.partitionKeyLeastSignificantBits());
+        rows.putLong(event.streamVersion()).putLong(event.timestampNanos());
+        rows.putLong(CatalogueRow.weightOf(event.streamVersion()));
+    }
+
+    private void makeRoom(int lengthBytes) {
+        if (rows.remaining() >= lengthBytes) return;
+        int capacity = 2 * rows.capacity() + lengthBytes;
+        rows = ByteBuffer.allocate(capacity).order(ByteOrder.LITTLE_ENDIAN).put(rows.flip());
+    }
+
+    int size() {
+        return offsets.size();
+    }
+
+    /** Gives one row for each stream away, in ascending order, and begins again. */
+    void drainTo(Consumer<CatalogueRow> consumer) {
+        long[] keys = new long[size()];
+        Arrays.setAll(keys, i -> i);
+        sort(keys, 0, keys.length, 0);
+        CatalogueRow pending = null;
+        for (long key : keys) {
+            CatalogueRow row = CatalogueRow.at(rows.array(), offsetOf(key));
+            if (pending != null && pending.hasKeyOf(row)) RowKind.STREAM.addOlder(row, pending);
+            else if (pending != null) consumer.accept(pending);
+            pending = row;
+        }
+        if (pending != null) consumer.accept(pending);
+        rows.clear();
+        offsets.clear();
+    }
+
+    /** Sorts rows whose names are equal before a depth; equal ones keep their order. */
+    private void sort(long[] keys, int from, int to, int depth) {
+        for (int i = from; i < to; i++) keys[i] = keyAt(keys[i], depth);
+        Arrays.sort(keys, from, to);
+        for (int first = from, end; first < to; first = end) {
+            end = first + 1;
+            while (end < to && keys[end] >>> INDEX_BITS == keys[first] >>> INDEX_BITS) end++;
+            if (end - first > 1 && depth <= nameLength(offsetOf(keys[first]))) {
+                sort(keys, first, end, depth + KEY_BYTES);
+            }
+        }
+    }
+
+    /** The key of a row with the bytes of its name from a depth on; after these its partition. */
+    private long keyAt(long key, int depth) {
+        int offset = offsetOf(key);
+        int name = offset + CatalogueRow.HEAD_BYTES;
+        int left = nameLength(offset) - depth;
+        long bytes = 0;
+        if (left < 0) {
+            bytes = rows.getLong(name + nameLength(offset));
+        } else {
+            for (int i = 0; i < KEY_BYTES; i++) {
+                int next = i < left ? Byte.toUnsignedInt(rows.get(name + depth + i)) : 0;
+                bytes = bytes << Byte.SIZE | next;
+            }
+            bytes = bytes << LENGTH_BITS | Math.min(left, KEY_BYTES);
+        }
+        return (bytes << INDEX_BITS | indexOf(key)) ^ Long.MIN_VALUE; // signed order is unsigned
+    }
+
+    private int nameLength(int offset) {
+        return Byte.toUnsignedInt(rows.get(offset + 1));
+    }
+
+    private int offsetOf(long key) {
+        return offsets.getInt(indexOf(key));
+    }
+
+    private static int indexOf(long key) {
+        return (int) key & (MAX_ROWS - 1);
+    }
+}

@@ -1,0 +1,58 @@
+package io.sierra.storage.index;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.function.IntToLongFunction;
+
+/** Finds the frames of a segment by the partition indexes of its tables. */
+final class FrameLocationCollector {
+    private final int segment;
+    private final IntToLongFunction firstSequence;
+    private long[] locations = {};
+    private int count;
+
+    /**
+     * Has found nothing yet.
+     *
+     * @param firstSequence of each partition, by its id; earlier events are left out
+     */
+    FrameLocationCollector(int segment, IntToLongFunction firstSequence) {
+        this.segment = segment;
+        this.firstSequence = firstSequence;
+    }
+
+    /** Finds them anew, and returns the number of their events. */
+    long findIn(IndexSnapshot snapshot) throws IOException {
+        count = 0;
+        for (IndexTable table : snapshot.tables()) {
+            if (!table.segments().contains(segment)) continue;
+            SeriesCursor cursor = table.series(IndexKind.PARTITION).copyingCursor();
+            while (cursor.next()) {
+                if (cursor.segmentNumber() == segment) add(cursor);
+            }
+        }
+        return count;
+    }
+
+    private void add(SeriesCursor partition) throws IOException {
+        long known = firstSequence.applyAsLong((int) partition.keyLow()) - partition.firstNumber();
+        int first = Math.clamp(known, 0, partition.count());
+        int needed = count + partition.count() - first;
+        if (needed > locations.length) {
+            locations = Arrays.copyOf(locations, Math.max(needed, count + count / 2));
+        }
+        for (int i = first; i < partition.count(); i++) {
+            locations[count++] = FrameLocation.ofUnits(segment, partition.units(i));
+        }
+    }
+
+    /** Their {@link FrameLocation}s in ascending order, each once. */
+    long[] locations() {
+        Arrays.sort(locations, 0, count);
+        int distinct = 0;
+        for (int i = 0; i < count; i++) {
+            if (i == 0 || locations[i] != locations[i - 1]) locations[distinct++] = locations[i];
+        }
+        return Arrays.copyOf(locations, distinct);
+    }
+}

@@ -1,0 +1,90 @@
+package io.sierra.storage.read;
+
+import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.segment.FrameReader;
+import java.io.IOException;
+
+/** Goes through the events of a partition. */
+final class PartitionScanner extends EventScanner {
+    private final BucketIndex index;
+    private final int partitionId;
+
+    PartitionScanner(
+            BucketIndex index,
+            SegmentTimes times,
+            FrameCursor cursor,
+            int partitionId,
+            ScanRange range,
+            long count) {
+        super(cursor, times, range, count, /* endsEarly= */ false);
+        this.index = index;
+        this.partitionId = partitionId;
+    }
+
+    @Override
+    void locate(long first, long[] found, int count) throws IOException {
+        var _ = index.locateSequences(partitionId, first, found, count);
+    }
+
+    @Override
+    long moveTo(long place, long wanted) throws IOException {
+        FrameReader frame = cursor.moveToUnlessGone(place);
+        if (frame == null) {
+            return after(wanted);
+        }
+        if (isLost(frame, partitionId, wanted)) {
+            return after(frame);
+        }
+        long event = wanted - frame.firstSequence();
+        if (frame.partitionId() != partitionId || event < 0 || event >= frame.eventCount()) {
+            throw new IOException(
+                    "%s: the index points to offset %d for sequence %d of partition %d, but the event is not at that offset"
+                            .formatted(
+                                    cursor.description(), frame.fileOffset(), wanted, partitionId));
+        }
+        frame.moveToEvent((int) event);
+        return cursor.isExpired() ? after(wanted) : wanted;
+    }
+
+    @Override
+    long lastUpTo(long wanted, FoundEvent found) throws IOException {
+        return index.lastSequenceUpTo(partitionId, wanted, found);
+    }
+
+    /** Passes a hole: the index has its first sequence, which leads to the frame of them all. */
+    @Override
+    long behindMissing(long missing) throws IOException {
+        FoundEvent found = new FoundEvent();
+        long before = lastUpTo(missing, found);
+
+        if (before >= 0) {
+            cursor.close(); // its file may be older than the index
+            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            if (frame == null) { // the run has joined an earlier one
+                return isBackwards() ? before - 1 : index.firstSequenceFrom(partitionId, missing);
+            }
+            if (isLost(frame, partitionId, missing)) {
+                return after(frame);
+            }
+        }
+        throw new IOException(
+                "partition %d: the index has no sequence %d".formatted(partitionId, missing));
+    }
+
+    private long after(long sequence) {
+        return isBackwards() ? sequence - 1 : sequence + 1;
+    }
+
+    private long after(FrameReader lost) {
+        return isBackwards() ? lost.firstSequence() - 1 : lost.endSequence();
+    }
+
+    /** Whether a frame says that a sequence is lost for good, or gone. */
+    static boolean isLost(FrameReader frame, int partitionId, long sequence) {
+        return frame.kind().isHole()
+                && frame.partitionId() == partitionId
+                && frame.firstSequence() <= sequence
+                && sequence < frame.endSequence();
+    }
+}
