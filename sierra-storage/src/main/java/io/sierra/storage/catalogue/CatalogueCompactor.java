@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes {@link ExpiryDeltaStore} off the files of a catalogue. Each file is replaced by itself, the
- * oldest first; after a crash all of it may be done again. No file may be made or merged meanwhile.
+ * Subtracts expiry deltas from the catalogue files. Files are replaced one by one, oldest first,
+ * and the work can be repeated after a crash. No file may be built or merged concurrently.
  */
 final class CatalogueCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogueCompactor.class);
@@ -24,7 +24,11 @@ final class CatalogueCompactor {
     private final ExpiryDeltaStore expired;
     private final BooleanSupplier cancelled;
 
-    CatalogueCompactor(Device device, CatalogueFileSet files, ExpiryDeltaStore expired, BooleanSupplier cancelled) {
+    CatalogueCompactor(
+            Device device,
+            CatalogueFileSet files,
+            ExpiryDeltaStore expired,
+            BooleanSupplier cancelled) {
         this.device = device;
         this.files = files;
         this.expired = expired;
@@ -32,22 +36,21 @@ final class CatalogueCompactor {
     }
 
     /**
-     * Takes these off, and deletes them.
+     * Applies and deletes the deltas; returns false if files were dropped for a rebuild instead.
      *
-     * @param held all files; the segments that have lost events are in no parts
-     * @return false if files were dropped instead, to be made again from the frames
+     * @param held all catalogue files; the compacted segments must not be in part files
      */
-    boolean run(List<ExpiryDeltaStore.Id> ids, List<CatalogueFile> held) throws IOException {
-        Map<ExpiryDeltaStore.Id, CatalogueFile> opened = new LinkedHashMap<>();
+    boolean run(List<ExpiryDeltaStore.DeltaId> ids, List<CatalogueFile> held) throws IOException {
+        Map<ExpiryDeltaStore.DeltaId, CatalogueFile> opened = new LinkedHashMap<>();
         try {
-            for (ExpiryDeltaStore.Id id : ids) opened.put(id, expired.open(id));
+            for (ExpiryDeltaStore.DeltaId id : ids) opened.put(id, expired.open(id));
             replaceFiles(opened, held);
             expired.delete(ids);
             return true;
         } catch (CorruptCatalogueException e) {
             LOG.warn(
                     "rebuilding a file of the stream list and all later files: {}", e.getMessage());
-            // Later files go, too: nothing else tells in which of them streams begin now.
+            // Drop the later files too, because their stream start flags cannot be corrected.
             int first = files.dropFrom(e.id().firstSegment());
             expired.delete(ids.stream().filter(id -> id.segment() >= first).toList());
             return false;
@@ -56,20 +59,24 @@ final class CatalogueCompactor {
         }
     }
 
-    private void replaceFiles(Map<ExpiryDeltaStore.Id, CatalogueFile> opened, List<CatalogueFile> held)
+    private void replaceFiles(
+            Map<ExpiryDeltaStore.DeltaId, CatalogueFile> opened, List<CatalogueFile> held)
             throws IOException {
         List<CatalogueFile> earlier = new ArrayList<>();
         List<CatalogueFile> written = new ArrayList<>();
         try {
             for (CatalogueFile file : held) {
-                List<CatalogueFile> upToIt =
+                List<CatalogueFile> deltasSoFar =
                         opened.values().stream()
                                 .filter(rows -> rows.id().firstSegment() <= file.id().lastSegment())
                                 .toList();
                 RowSubtractor rows =
                         new RowSubtractor(
-                                file, countedIn(file, opened), upToIt, List.copyOf(earlier));
-                if (rows.areUnchanged()) {
+                                file,
+                                unappliedDeltas(file, opened),
+                                deltasSoFar,
+                                List.copyOf(earlier));
+                if (rows.isUnchanged()) {
                     earlier.add(file);
                 } else {
                     new CatalogueFileWriter(device, cancelled)
@@ -79,29 +86,30 @@ final class CatalogueCompactor {
                 }
             }
         } finally {
-            files.replace(written); // at one instant, or a count would miss streams
+            files.replace(written); // atomically, or a count would miss streams
         }
     }
 
-    /** Those rows of expired events that a file still counts. */
-    private static List<CatalogueFile> countedIn(CatalogueFile file, Map<ExpiryDeltaStore.Id, CatalogueFile> opened)
+    /** Returns the deltas that have not yet been subtracted from a file. */
+    private static List<CatalogueFile> unappliedDeltas(
+            CatalogueFile file, Map<ExpiryDeltaStore.DeltaId, CatalogueFile> opened)
             throws CorruptCatalogueException {
         List<CatalogueFile> counted = new ArrayList<>();
         Map<Integer, Long> known = new HashMap<>();
-        for (Map.Entry<ExpiryDeltaStore.Id, CatalogueFile> rows : opened.entrySet()) {
+        for (Map.Entry<ExpiryDeltaStore.DeltaId, CatalogueFile> rows : opened.entrySet()) {
             int segment = rows.getKey().segment();
             if (!file.id().segments().contains(segment)) continue;
-            long has = known.computeIfAbsent(segment, file::expiredIn);
+            long recorded = known.computeIfAbsent(segment, file::expiredIn);
             long before = rows.getKey().before();
             long after = before + rows.getValue().expiredIn(segment);
-            if (has == before) {
+            if (recorded == before) {
                 counted.add(rows.getValue());
                 known.put(segment, after);
-            } else if (has < after) { // it was made during a rewrite, or of damaged frames
+            } else if (recorded < after) { // built during a compaction, or from corrupt frames
                 throw new CorruptCatalogueException(
                         file.id(),
                         "the file records %d expired events in segment %d, expected %d or %d"
-                                .formatted(has, segment, before, after));
+                                .formatted(recorded, segment, before, after));
             }
         }
         return counted;

@@ -13,28 +13,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A file of a catalogue, which never changes. Open as long as the catalogue or a reader has it; may
- * be read by any number of threads.
- */
+/** An immutable, reference-counted catalogue file. Thread-safe. */
 final class CatalogueFile extends RefCounted {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogueFile.class);
 
-    /** Limit of the fences, which take about 100 KB. */
+    /** Maximum number of cached fence rows, which then take about 100 KB. */
     private static final int MAX_FENCES = 1_000;
 
     private final CatalogueFileHeader header;
     private final DeviceFile file;
 
-    /** Rows of its segments and of its partitions, which are asked for all the time. */
-    private final List<CatalogueRow> heads;
+    /** The per-segment and per-partition rows, cached because nearly every request needs them. */
+    private final List<CatalogueRow> summaryRows;
 
-    /** Blocks from one fence to the next. */
+    /** Number of blocks between two fence rows. */
     private final long fenceStep;
 
     /**
-     * First rows of some blocks, each kept once it was read, so that most of a look-up reads
-     * nothing. Threads may read the same one at the same time, which does no harm.
+     * A lazily filled sparse index: the first row of every {@link #fenceStep}th block. Races are
+     * benign, because threads store equal rows.
      */
     private final @Nullable CatalogueRow[] fences;
 
@@ -44,19 +41,15 @@ final class CatalogueFile extends RefCounted {
         this.fences = new @Nullable CatalogueRow[(int) (header.blockCount() / fenceStep) + 1];
         this.header = header;
         this.file = file;
-        this.heads = readHeads();
+        this.summaryRows = readSummaryRows();
     }
 
-    /**
-     * Opens a file.
-     *
-     * @throws CorruptCatalogueException if it is not whole
-     */
+    /** Opens a file; throws {@link CorruptCatalogueException} if it is incomplete. */
     static CatalogueFile open(Device device, CatalogueFileId id) throws IOException {
         return open(device, id, id.path());
     }
 
-    /** The same for one that has another name. */
+    /** Opens a file that is stored under a path other than its id's. */
     static CatalogueFile open(Device device, CatalogueFileId id, String path) throws IOException {
         DeviceFile file = device.openForReading(path);
         boolean isOpen = false;
@@ -89,12 +82,11 @@ final class CatalogueFile extends RefCounted {
         return header;
     }
 
-    /** Rows of its segments, then of its partitions. */
-    List<CatalogueRow> heads() {
-        return heads;
+    List<CatalogueRow> summaryRows() {
+        return summaryRows;
     }
 
-    private List<CatalogueRow> readHeads() throws IOException {
+    private List<CatalogueRow> readSummaryRows() throws IOException {
         List<CatalogueRow> rows = new ArrayList<>();
         RowCursor cursor = new BlockCursor(0);
         for (CatalogueRow row = cursor.next();
@@ -105,19 +97,19 @@ final class CatalogueFile extends RefCounted {
         return List.copyOf(rows);
     }
 
-    /** Number of a segment's events that had expired when these rows were made. */
+    /** Returns the number of a segment's events that had expired when this file was built. */
     long expiredIn(int segment) {
-        return heads.stream()
+        return summaryRows.stream()
                 .filter(row -> row.kind() == RowKind.EXPIRED && row.number() == segment)
                 .mapToLong(row -> row.value(0))
                 .sum();
     }
 
-    /** Finds rows by ascending keys, and reads no block twice for that. */
-    final class Finder {
+    /** Looks up rows in ascending key order, reading each block at most once. */
+    final class RowFinder {
         private BlockCursor cursor = new BlockCursor(0);
 
-        /** First row that is not before the last key; null at the end. */
+        /** The first row at or after the last key searched for; null at the end of the file. */
         private @Nullable CatalogueRow row = CatalogueRow.firstOf(RowKind.EXPIRED);
 
         @Nullable CatalogueRow find(CatalogueRow key) throws IOException {
@@ -130,12 +122,12 @@ final class CatalogueFile extends RefCounted {
         }
     }
 
-    /** All rows but the sums. */
+    /** Returns a cursor over all rows except the prefix sums. */
     RowCursor rows() {
         return withoutSums(new BlockCursor(0));
     }
 
-    /** Ends a cursor before the sums, which are not merged. */
+    /** Ends a cursor before the prefix sums, which are specific to a file and never merged. */
     static RowCursor withoutSums(RowCursor all) {
         return () -> {
             CatalogueRow row = all.next();
@@ -143,12 +135,13 @@ final class CatalogueFile extends RefCounted {
         };
     }
 
-    /** Adds the streams from one row up to another, exclusive, and their events. */
+    /** Adds the streams in [first, end) and their events to a tally. */
     void count(CatalogueRow first, CatalogueRow end, RowCountAccumulator tally) throws IOException {
-        int partitions = (int) heads.stream().filter(r -> r.kind() == RowKind.PARTITION).count();
+        int partitions =
+                (int) summaryRows.stream().filter(r -> r.kind() == RowKind.PARTITION).count();
         long groupBlocks = PrefixSumBuilder.groupBlocks(partitions);
         long firstBlock = blockOf(first);
-        long firstGroup = firstBlock / groupBlocks + 1; // the first one that begins in the range
+        long firstGroup = firstBlock / groupBlocks + 1; // first group that starts in the range
         long lastGroup = blockOf(end) / groupBlocks;
         boolean hasSums = firstGroup < lastGroup;
         BlockCursor rows = new BlockCursor(firstBlock);
@@ -157,21 +150,26 @@ final class CatalogueFile extends RefCounted {
         if (hasSums) {
             tally.addStreams(rows, end);
             tally.addSums(
-                    rowsFrom(PrefixSumBuilder.firstOf(firstGroup)), PrefixSumBuilder.firstOf(firstGroup + 1), -1);
-            tally.addSums(rowsFrom(PrefixSumBuilder.firstOf(lastGroup)), PrefixSumBuilder.firstOf(lastGroup + 1), 1);
+                    rowsFrom(PrefixSumBuilder.firstOf(firstGroup)),
+                    PrefixSumBuilder.firstOf(firstGroup + 1),
+                    -1);
+            tally.addSums(
+                    rowsFrom(PrefixSumBuilder.firstOf(lastGroup)),
+                    PrefixSumBuilder.firstOf(lastGroup + 1),
+                    1);
             rows = new BlockCursor(lastGroup * groupBlocks);
         }
         tally.addStreams(rows, end);
     }
 
-    /** Rows from this one on, or from where it would be. */
+    /** Returns a cursor over the rows at or after {@code first}. */
     RowCursor rowsFrom(CatalogueRow first) throws IOException {
         BlockCursor cursor = new BlockCursor(blockOf(first));
         cursor.skipTo(first);
         return cursor;
     }
 
-    /** The block in which a row is or would be. */
+    /** Returns the block that contains a key, or would contain it. */
     private long blockOf(CatalogueRow first) throws IOException {
         long blocks = header.blockCount();
         long fence = lastUpTo(first, 0, (blocks + fenceStep - 1) / fenceStep, fenceStep);
@@ -181,10 +179,8 @@ final class CatalogueFile extends RefCounted {
     }
 
     /**
-     * Last block that begins at the row or before it; the first one if there is none.
-     *
-     * @param first number of the first one, in steps
-     * @param end exclusive, in steps
+     * Binary-searches [first, end), in units of {@code step} blocks, for the last block that starts
+     * at or before a row. Returns {@code first} if there is none.
      */
     private long lastUpTo(CatalogueRow row, long first, long end, long step) throws IOException {
         long low = first;
@@ -202,12 +198,13 @@ final class CatalogueFile extends RefCounted {
         int fence = (int) (blockNumber / fenceStep);
         CatalogueRow known = isFence ? fences[fence] : null;
         if (known != null) return known;
-        CatalogueRow row = Objects.requireNonNull(RowBlock.next(read(blockNumber))); // no block is empty
+        CatalogueRow row =
+                Objects.requireNonNull(RowBlock.next(read(blockNumber))); // no block is empty
         if (isFence) fences[fence] = row.copy();
         return row;
     }
 
-    /** Gives a reference back. */
+    /** Releases a reference, and closes the file with the last one. */
     void release() {
         if (!releaseReference()) return;
         try {
@@ -217,7 +214,7 @@ final class CatalogueFile extends RefCounted {
         }
     }
 
-    /** Reads into a new buffer, which its rows may keep. */
+    /** Reads a block into a new buffer, which the returned rows may retain. */
     private ByteBuffer read(long number) throws IOException {
         ByteBuffer block = RowBlock.newBuffer().clear();
         if (file.read(block, offsetOf(number)) != RowBlock.LENGTH) {

@@ -7,14 +7,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * First {@value #LENGTH} bytes of a catalogue's file. docs/internals/index-format.md#catalog-header
- * has the table with what the fields mean.
+ * The first {@value #LENGTH} bytes of a catalogue file. See
+ * docs/internals/index-format.md#catalog-header for the fields.
  *
- * @param firstNanos time of the earliest event in these segments
- * @param lastNanos of the latest one; less than the first if there is none
+ * @param firstNanos timestamp of the earliest event
+ * @param lastNanos timestamp of the latest event; less than {@code firstNanos} if there is none
  */
 record CatalogueFileHeader(CatalogueFileId id, long blockCount, long firstNanos, long lastNanos) {
-    /** "CIDX". */
+    /** The ASCII bytes "CIDX", as a little-endian int. */
     static final int MAGIC = 0x58444943;
 
     static final int VERSION = 2;
@@ -32,7 +32,6 @@ record CatalogueFileHeader(CatalogueFileId id, long blockCount, long firstNanos,
     static final int LAST_NANOS_OFFSET = FIRST_NANOS_OFFSET + Long.BYTES;
     static final int LENGTH = LAST_NANOS_OFFSET + Long.BYTES;
 
-    /** The header as it is stored. */
     ByteBuffer encode() {
         ByteBuffer buffer = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         UUID store = id.storeId();
@@ -43,7 +42,7 @@ record CatalogueFileHeader(CatalogueFileId id, long blockCount, long firstNanos,
         return buffer.putInt(CHECKSUM_OFFSET, checksum(buffer)).flip();
     }
 
-    /** Checksum of all but itself. */
+    /** Computes the checksum of all header bytes except the checksum field. */
     private static int checksum(ByteBuffer header) {
         CRC32C crc = new CRC32C();
         crc.update(header.slice(0, CHECKSUM_OFFSET));
@@ -52,20 +51,15 @@ record CatalogueFileHeader(CatalogueFileId id, long blockCount, long firstNanos,
         return (int) crc.getValue();
     }
 
-    /**
-     * Reads a header.
-     *
-     * @param buffer the bytes that were read, little-endian
-     * @return null if it is not that of {@code id}
-     */
+    /** Decodes a little-endian header; returns null if it is invalid or not that of {@code id}. */
     static @Nullable CatalogueFileHeader decode(CatalogueFileId id, ByteBuffer buffer) {
-        boolean isWhole =
+        boolean isValid =
                 buffer.remaining() == LENGTH
                         && buffer.getInt(MAGIC_OFFSET) == MAGIC
                         && buffer.getShort(VERSION_OFFSET) == VERSION
                         && buffer.getShort(PART_OFFSET) == id.partCode()
                         && buffer.getInt(CHECKSUM_OFFSET) == checksum(buffer);
-        if (!isWhole) return null;
+        if (!isValid) return null;
         UUID store =
                 new UUID(
                         buffer.getLong(STORE_ID_OFFSET),

@@ -8,13 +8,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Identity of a catalogue's file, as its path tells. The file holds it too.
+ * Identifies a catalogue file and determines its path. The file's header repeats the identity.
  *
- * @param firstSegment first segment that it covers
  * @param lastSegment inclusive
- * @param part number of the part of that one segment, or {@link #NO_PART}. A part has the events
- *     after those of the part before; it need not end where a part of the index does
- * @param endsSegment false for a part that others are to follow
+ * @param part part number within a single segment, or {@link #NO_PART}; catalogue parts are
+ *     consecutive, but need not align with index parts
+ * @param endsSegment false if further parts of the segment follow
  */
 record CatalogueFileId(
         UUID storeId,
@@ -23,14 +22,14 @@ record CatalogueFileId(
         int lastSegment,
         int part,
         boolean endsSegment) {
-    /** Stands for all events of the segments. */
+    /** Part number of a file that covers whole segments. */
     static final int NO_PART = -1;
 
     private static final Pattern NAME = Pattern.compile("(\\d{10})-(\\d{10})\\.cidx");
     private static final Pattern PART_NAME =
             Pattern.compile("(\\d{10})\\.part-(0|[1-9]\\d{0,3})(-last)?\\.cidx");
 
-    /** A file of whole segments. */
+    /** Creates the id of a file that covers whole segments. */
     CatalogueFileId(UUID storeId, int bucketId, int firstSegment, int lastSegment) {
         this(storeId, bucketId, firstSegment, lastSegment, NO_PART, /* endsSegment= */ true);
     }
@@ -39,7 +38,7 @@ record CatalogueFileId(
         return SegmentId.bucketDirectory(bucketId) + "/catalogue";
     }
 
-    /** Parses the name of a file in that directory; empty if it is none of the catalogue. */
+    /** Parses a file name; returns empty if it is not the name of a catalogue file. */
     static Optional<CatalogueFileId> parse(UUID storeId, int bucketId, String name) {
         Matcher whole = NAME.matcher(name);
         Matcher part = PART_NAME.matcher(name);
@@ -53,7 +52,7 @@ record CatalogueFileId(
                 isWhole ? id : id.ofPart(Integer.parseInt(part.group(2)), part.group(3) != null));
     }
 
-    /** The file of a part of its segment; of all of it if that is the first and the last one. */
+    /** Returns the id for a part of this segment; a segment's only part counts as the whole. */
     CatalogueFileId ofPart(int number, boolean isLast) {
         int named = number == 0 && isLast ? NO_PART : number;
         return new CatalogueFileId(storeId, bucketId, firstSegment, lastSegment, named, isLast);
@@ -63,7 +62,7 @@ record CatalogueFileId(
         return part != NO_PART;
     }
 
-    /** The part as the file has it, in 16 bits; 0 for whole segments. */
+    /** Returns the 16-bit encoding of the part in the file header; 0 for whole segments. */
     int partCode() {
         return isPart() ? 2 * (part + 1) + (endsSegment ? 1 : 0) : 0;
     }
@@ -80,18 +79,19 @@ record CatalogueFileId(
         return new SegmentRange(firstSegment, lastSegment);
     }
 
-    /** Place at which its events begin. */
-    Place start() {
-        return new Place(firstSegment, isPart() ? part : 0);
+    FilePosition start() {
+        return new FilePosition(firstSegment, isPart() ? part : 0);
     }
 
-    /** Place at which the next file begins. */
-    Place end() {
-        return endsSegment ? new Place(lastSegment + 1, 0) : new Place(firstSegment, part + 1);
+    /** Returns the position at which the next file starts. */
+    FilePosition end() {
+        return endsSegment
+                ? new FilePosition(lastSegment + 1, 0)
+                : new FilePosition(firstSegment, part + 1);
     }
 
-    /** Beginning of a segment or of one of its parts. */
-    record Place(int segment, int part) {
-        static final Place FIRST = new Place(0, 0);
+    /** The start of a segment, or of one of its parts. */
+    record FilePosition(int segment, int part) {
+        static final FilePosition FIRST = new FilePosition(0, 0);
     }
 }

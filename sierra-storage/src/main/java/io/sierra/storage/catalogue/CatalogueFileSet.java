@@ -18,13 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of a bucket's catalogue. Those from segment 0 on, up to the first that is missing, have
- * each event once: only they are read. May be used from any thread.
+ * The set of a bucket's catalogue files. Only the contiguous files from segment 0 up to the first
+ * gap are readable; together they count each event once. Thread-safe.
  */
 final class CatalogueFileSet implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogueFileSet.class);
 
-    /** The longest files first; whole segments before their parts, and those in order. */
+    /** Sorts by descending length, with whole segments before their parts, and parts in order. */
     private static final Comparator<CatalogueFileId> LONGEST_FIRST =
             Comparator.comparingInt((CatalogueFileId id) -> id.segments().length())
                     .reversed()
@@ -41,20 +41,17 @@ final class CatalogueFileSet implements AutoCloseable {
     private final BucketIndex index;
     private final SegmentTimes times;
 
-    /** Oldest first, without overlaps; null before the directory was read. */
+    /** Oldest first, without overlaps; null until the directory has been read. */
     @Published private volatile @Nullable List<CatalogueFile> files;
 
-    /** Times that files have lost events. */
+    /** Incremented whenever files are dropped or compacted. */
     private long generation;
 
     private boolean closed;
 
-    /**
-     * Reads nothing before the first use, so that a start does not wait for it.
-     *
-     * @param times get those of the segments that have whole files
-     */
-    CatalogueFileSet(Device device, UUID storeId, int bucketId, BucketIndex index, SegmentTimes times) {
+    /** Opens the files lazily, so that startup does not wait. Publishes ranges to {@code times}. */
+    CatalogueFileSet(
+            Device device, UUID storeId, int bucketId, BucketIndex index, SegmentTimes times) {
         this.device = device;
         this.storeId = storeId;
         this.bucketId = bucketId;
@@ -63,22 +60,25 @@ final class CatalogueFileSet implements AutoCloseable {
     }
 
     /**
-     * Files that are kept open until {@link #close}.
+     * A snapshot of the readable files, which stay open until {@link #close}.
      *
-     * @param generation differs from that of files with the same ends and other events
-     * @param areAll false if there are others behind a gap
+     * @param generation distinguishes snapshots that end at the same position but differ in content
+     * @param isComplete false if more files exist after a gap
      */
-    record Held(List<CatalogueFile> files, long generation, boolean areAll) implements AutoCloseable {
-        /** Place at which the first file is missing. */
-        CatalogueFileId.Place end() {
-            return files.isEmpty() ? CatalogueFileId.Place.FIRST : files.getLast().id().end();
+    record FileSnapshot(List<CatalogueFile> files, long generation, boolean isComplete)
+            implements AutoCloseable {
+        /** Returns the position at which the first missing file starts. */
+        CatalogueFileId.FilePosition end() {
+            return files.isEmpty()
+                    ? CatalogueFileId.FilePosition.FIRST
+                    : files.getLast().id().end();
         }
 
-        /** Exclusive ends of the sequences that they have, by partition. */
+        /** Returns the exclusive end of the sequences that the files cover, by partition. */
         Map<Integer, Long> sequenceEnds() {
             Map<Integer, Long> ends = new HashMap<>();
             for (CatalogueFile file : files) {
-                for (CatalogueRow row : file.heads()) {
+                for (CatalogueRow row : file.summaryRows()) {
                     if (row.kind() == RowKind.PARTITION) ends.put(row.partitionId(), row.value(0));
                 }
             }
@@ -91,29 +91,29 @@ final class CatalogueFileSet implements AutoCloseable {
         }
     }
 
-    /** The files that are read. */
-    synchronized Held hold() throws IOException {
+    /** Returns a snapshot of the readable files, which the caller must close. */
+    synchronized FileSnapshot snapshot() throws IOException {
         if (closed) throw new IOException("the store is closed");
-        List<CatalogueFile> found = upToGap(opened());
+        List<CatalogueFile> found = upToGap(loadedFiles());
         for (CatalogueFile file : found) {
             var _ = file.tryRetain();
         }
-        return new Held(found, generation, found.size() == opened().size());
+        return new FileSnapshot(found, generation, found.size() == loadedFiles().size());
     }
 
-    /** Ids of the files that are read; none before the first use. Takes no lock. */
+    /** Returns the ids of the readable files, without locking; empty before the first use. */
     List<CatalogueFileId> ids() {
         List<CatalogueFile> known = files;
         return known == null ? List.of() : upToGap(known).stream().map(CatalogueFile::id).toList();
     }
 
-    /** Whether a segment is in a file that is read, and not in parts. */
+    /** Returns true if a readable whole-segment file covers the segment. */
     boolean hasWhole(int segment) {
         return ids().stream().anyMatch(id -> !id.isPart() && id.segments().contains(segment));
     }
 
     private static List<CatalogueFile> upToGap(List<CatalogueFile> files) {
-        CatalogueFileId.Place end = CatalogueFileId.Place.FIRST;
+        CatalogueFileId.FilePosition end = CatalogueFileId.FilePosition.FIRST;
         int count = 0;
         while (count < files.size() && files.get(count).id().start().equals(end)) {
             end = files.get(count++).id().end();
@@ -121,42 +121,42 @@ final class CatalogueFileSet implements AutoCloseable {
         return files.subList(0, count);
     }
 
-    /** Puts a new file in the place of those that it covers, and deletes them. */
+    /** Adds a new file, and deletes the files that it covers. */
     synchronized void add(CatalogueFile added) throws IOException {
         if (closed) {
             added.release();
             return;
         }
         CatalogueFileId id = added.id();
-        if (id.isPart() && !canFollow(opened(), id)) { // the part before was dropped meanwhile
+        if (id.isPart() && !canFollow(loadedFiles(), id)) { // the previous part was dropped
             delete(List.of(added));
             return;
         }
-        List<CatalogueFile> next = new ArrayList<>(opened());
+        List<CatalogueFile> next = new ArrayList<>(loadedFiles());
         List<CatalogueFile> replaced = id.isPart() ? List.of() : within(id.segments(), next);
         next.removeAll(replaced);
         next.add(added);
         next.sort(OLDEST_FIRST);
         files = next;
-        noteTimes(added);
+        publishTimes(added);
         for (CatalogueFile file : replaced) {
             file.release();
-            // A join and a segment that was made again meanwhile have the same name.
+            // A joined file and a concurrently rebuilt segment file have the same name.
             if (!file.id().equals(id)) device.delete(file.id().path());
         }
     }
 
-    /** Puts files in the places of those with the same names. */
+    /** Atomically swaps in compacted files for the files with the same ids. */
     synchronized void replace(List<CatalogueFile> written) throws IOException {
         if (closed) {
             written.forEach(CatalogueFile::release);
             return;
         }
-        List<CatalogueFile> next = new ArrayList<>(opened());
+        List<CatalogueFile> next = new ArrayList<>(loadedFiles());
         List<CatalogueFile> unwanted = new ArrayList<>();
         for (CatalogueFile file : written) {
             int at = next.stream().map(CatalogueFile::id).toList().indexOf(file.id());
-            if (at < 0) unwanted.add(file); // the old one was dropped meanwhile
+            if (at < 0) unwanted.add(file); // the old file was dropped
             else next.set(at, file).release();
         }
         files = next;
@@ -164,10 +164,10 @@ final class CatalogueFileSet implements AutoCloseable {
         delete(unwanted);
     }
 
-    /** Drops for good all files from that of a segment on; returns where the first one began. */
+    /** Durably deletes the files from a segment on; returns the first segment left uncovered. */
     synchronized int dropFrom(int segment) throws IOException {
         if (closed) throw new IOException("the store is closed");
-        List<CatalogueFile> next = new ArrayList<>(opened());
+        List<CatalogueFile> next = new ArrayList<>(loadedFiles());
         List<CatalogueFile> dropped = within(new SegmentRange(segment, Integer.MAX_VALUE), next);
         for (CatalogueFile file : dropped.reversed()) device.delete(file.id().path());
         device.syncDirectory(CatalogueFileId.directory(bucketId));
@@ -180,11 +180,11 @@ final class CatalogueFileSet implements AutoCloseable {
                 : Math.min(segment, dropped.getFirst().id().firstSegment());
     }
 
-    /** Drops a file that is damaged, with all parts of its segment: others would end elsewhere. */
+    /** Drops a corrupt file and its sibling parts, since rebuilt parts could end elsewhere. */
     synchronized void drop(CorruptCatalogueException e) throws IOException {
-        if (closed || opened().stream().noneMatch(file -> file.id().equals(e.id()))) return;
+        if (closed || loadedFiles().stream().noneMatch(file -> file.id().equals(e.id()))) return;
         LOG.warn("rebuilding a file of the stream list: {}", e.getMessage());
-        List<CatalogueFile> next = new ArrayList<>(opened());
+        List<CatalogueFile> next = new ArrayList<>(loadedFiles());
         List<CatalogueFile> dropped = within(e.id().segments(), next);
         next.removeAll(dropped);
         files = next;
@@ -193,10 +193,10 @@ final class CatalogueFileSet implements AutoCloseable {
     }
 
     /**
-     * Deletes for good the files of a segment's parts from one on, which is about to be made: later
-     * ones began where another one of its number ended.
+     * Durably deletes a segment's parts from {@code place} on, before that part is rebuilt. The
+     * later parts would not line up with the end of the new part.
      */
-    synchronized void deletePartsFrom(CatalogueFileId.Place place) throws IOException {
+    synchronized void deletePartsFrom(CatalogueFileId.FilePosition place) throws IOException {
         String directory = CatalogueFileId.directory(bucketId);
         for (String name : device.list(directory)) {
             boolean isStale =
@@ -213,7 +213,7 @@ final class CatalogueFileSet implements AutoCloseable {
         return files.stream().filter(file -> file.id().segments().overlaps(range)).toList();
     }
 
-    /** Whether a file overlaps none of these, or is the next part of its segment. */
+    /** Returns true if a file overlaps no other file, or is the next part of its segment. */
     private static boolean canFollow(List<CatalogueFile> files, CatalogueFileId id) {
         List<CatalogueFile> others = within(id.segments(), files);
         return others.isEmpty()
@@ -221,25 +221,25 @@ final class CatalogueFileSet implements AutoCloseable {
                 : id.isPart() && others.getLast().id().end().equals(id.start());
     }
 
-    private void delete(List<CatalogueFile> gone) throws IOException {
-        gone.forEach(CatalogueFile::release);
-        for (CatalogueFile file : gone) device.delete(file.id().path());
+    private void delete(List<CatalogueFile> obsolete) throws IOException {
+        obsolete.forEach(CatalogueFile::release);
+        for (CatalogueFile file : obsolete) device.delete(file.id().path());
     }
 
-    private List<CatalogueFile> opened() throws IOException {
+    private List<CatalogueFile> loadedFiles() throws IOException {
         List<CatalogueFile> known = files;
         if (known == null) {
             known = open();
             files = known;
-            known.forEach(this::noteTimes);
+            known.forEach(this::publishTimes);
         }
         return known;
     }
 
-    /** Opens the longest files that are whole, and deletes all others. */
+    /** Opens the longest valid files, and deletes all other files. */
     private List<CatalogueFile> open() throws IOException {
         List<CatalogueFile> found = new ArrayList<>();
-        boolean areOpen = false;
+        boolean succeeded = false;
         try {
             int ended = index.tablesEnd().segment();
             for (CatalogueFileId id : idsInDirectory()) {
@@ -247,14 +247,14 @@ final class CatalogueFileSet implements AutoCloseable {
                 else device.delete(id.path());
             }
             found.sort(OLDEST_FIRST);
-            areOpen = true;
+            succeeded = true;
             return found;
         } finally {
-            if (!areOpen) found.forEach(CatalogueFile::release);
+            if (!succeeded) found.forEach(CatalogueFile::release);
         }
     }
 
-    /** Ids of the files, the longest first. Unfinished files are deleted. */
+    /** Returns the ids of the files on disk, longest first. Deletes temporary files. */
     private List<CatalogueFileId> idsInDirectory() throws IOException {
         List<CatalogueFileId> ids = new ArrayList<>();
         String directory = CatalogueFileId.directory(bucketId);
@@ -275,15 +275,15 @@ final class CatalogueFileSet implements AutoCloseable {
         }
     }
 
-    private void noteTimes(CatalogueFile file) {
-        for (CatalogueRow row : file.heads()) {
+    private void publishTimes(CatalogueFile file) {
+        for (CatalogueRow row : file.summaryRows()) {
             if (row.kind() == RowKind.SEGMENT && !file.id().isPart()) {
                 times.set((int) row.number(), new SegmentTimes.Range(row.value(0), row.value(1)));
             }
         }
     }
 
-    /** Gives the files back when the last read has ended. */
+    /** Releases the files, which are closed when the last read finishes. */
     @Override
     public synchronized void close() {
         closed = true;

@@ -10,23 +10,23 @@ import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Writes files of a catalogue. Unfinished files have another name, and are deleted. */
+/** Writes catalogue files under a temporary name, which is deleted if the write fails. */
 final class CatalogueFileWriter {
     private final Device device;
     private final BooleanSupplier cancelled;
 
-    /** Writes to a device until {@code cancelled}, which is asked now and then. */
+    /** Creates a writer that polls {@code cancelled} before each block. */
     CatalogueFileWriter(Device device, BooleanSupplier cancelled) {
         this.device = device;
         this.cancelled = cancelled;
     }
 
-    /** Makes a file durable, name included. */
+    /** Writes a file, and makes its contents and directory entry durable. */
     void write(CatalogueFileId id, RowCursor rows, Supplier<WritePace> pace) throws IOException {
         write(id, id.path(), rows, pace);
     }
 
-    /** Does the same under another name in the catalogue's directory. */
+    /** Durably writes a file under a given path in the catalogue directory. */
     void write(CatalogueFileId id, String path, RowCursor rows, Supplier<WritePace> pace)
             throws IOException {
         String directory = CatalogueFileId.directory(id.bucketId());
@@ -36,7 +36,7 @@ final class CatalogueFileWriter {
         boolean isWritten = false;
         try {
             try (DeviceFile file = device.create(temporaryPath)) {
-                new Writing(id, file, pace).run(rows);
+                new WriteOperation(id, file, pace).run(rows);
             }
             device.rename(temporaryPath, path);
             isWritten = true;
@@ -46,7 +46,7 @@ final class CatalogueFileWriter {
         device.syncDirectory(directory);
     }
 
-    private final class Writing {
+    private final class WriteOperation {
         private final CatalogueFileId id;
         private final DeviceFile file;
         private final PacedWriting pacing;
@@ -55,7 +55,7 @@ final class CatalogueFileWriter {
         private long firstNanos = Long.MAX_VALUE;
         private long lastNanos = Long.MIN_VALUE;
 
-        Writing(CatalogueFileId id, DeviceFile file, Supplier<WritePace> pace) {
+        WriteOperation(CatalogueFileId id, DeviceFile file, Supplier<WritePace> pace) {
             this.id = id;
             this.file = file;
             this.pacing = new PacedWriting(file, pace);
@@ -81,7 +81,7 @@ final class CatalogueFileWriter {
             pacing.end(CatalogueFile.offsetOf(blockCount));
         }
 
-        /** Returns whether the row has begun another block. */
+        /** Appends a row; returns true if the row started a new block. */
         private boolean put(CatalogueRow row) throws IOException {
             if (RowBlock.put(block, row)) return false;
             writeBlock();

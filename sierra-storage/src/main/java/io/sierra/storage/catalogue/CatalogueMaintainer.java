@@ -24,24 +24,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the files of a bucket's catalogue in the background, for the events that the index has in
- * tables, and has them merged as those are. Takes expired events off them, too, when it is asked
- * to.
+ * Maintains a bucket's catalogue in the background: writes files for the events whose index is
+ * flushed, merges the files, and removes expired events from them on request.
  */
 final class CatalogueMaintainer implements AutoCloseable {
-    /** Most segments that may lack their file without being a backlog. */
+    /** Number of segments that may lack a catalogue file before they count as a backlog. */
     private static final int MAX_WAITING = 2;
 
-    /** Length of the rest after each segment of a backlog, as a multiple of the work. */
-    private static final int REST_FACTOR = 2;
+    /** Pause after each segment of a backlog, as a multiple of the time that the segment took. */
+    private static final int PAUSE_FACTOR = 2;
 
-    /** Frames that may wait for their file before it is written without a rest. */
+    /** Above this many pending frames, a file is written without throttling. */
     private static final int MAX_WAITING_FRAMES = 100_000;
 
-    /** Frames of one file, whose rows are on the heap until it is written. */
+    /** Maximum number of frames per file, since their rows are buffered on the heap. */
     private static final int MAX_FRAMES = 200_000;
 
-    /** Parts after which the rest of a segment is one: damaged frames never get into any. */
+    /** Caps the parts per segment, because corrupt frames stay pending and would repeat forever. */
     private static final int MAX_PARTS = 100;
 
     private static final BucketIndex.TablesEnd NOTHING = new BucketIndex.TablesEnd(0, 0);
@@ -53,25 +52,25 @@ final class CatalogueMaintainer implements AutoCloseable {
     private final BucketReader reader;
     private final CatalogueFileSet files;
     private final ExpiryDeltaStore expired;
-    private final BackgroundTask making;
+    private final BackgroundTask buildTask;
     private final MergeLanes lanes;
 
-    /** End of the index's tables when all of their events last had files. */
-    @Published private volatile BucketIndex.TablesEnd filed = NOTHING;
+    /** The end of the index tables when the catalogue last caught up with them. */
+    @Published private volatile BucketIndex.TablesEnd caughtUpTo = NOTHING;
 
-    /** Rows that are to be taken off; their segments have been written again. */
-    private final AtomicReference<List<ExpiryDeltaStore.Id>> toSubtract =
+    /** Expiry deltas to apply, whose segments have been compacted. */
+    private final AtomicReference<List<ExpiryDeltaStore.DeltaId>> toSubtract =
             new AtomicReference<>(List.of());
 
-    /** Called once, when files have changed. */
-    private final AtomicReference<@Nullable Runnable> waiter = new AtomicReference<>();
+    /** Callback that runs once, at the next change of the files. */
+    private final AtomicReference<@Nullable Runnable> changeListener = new AtomicReference<>();
 
-    /** Merges under way. None begins while files are thinned, which waits for the others. */
+    /** Number of running merges. Compaction waits for them, and blocks new merges. */
     private final AtomicInteger merges = new AtomicInteger();
 
-    @Published private volatile boolean isThinning;
+    @Published private volatile boolean isCompacting;
 
-    /** Begins to make the files that are missing. */
+    /** Starts building the missing catalogue files. */
     CatalogueMaintainer(
             Device device,
             UUID storeId,
@@ -89,87 +88,88 @@ final class CatalogueMaintainer implements AutoCloseable {
         this.files = files;
         String name = "the stream list of bucket " + bucketId;
         IndexOptions options = index.options();
-        making = new BackgroundTask("building " + name, options.listing(), options, this::doNext);
-        lanes = index.lanesFor(name, new Merges());
-        index.onSealed(making::request);
-        making.request();
+        buildTask =
+                new BackgroundTask("building " + name, options.listing(), options, this::runStep);
+        lanes = index.lanesFor(name, new MergeableFiles());
+        index.onSealed(buildTask::request);
+        buildTask.request();
     }
 
-    /** Has a file made again that a read has found to be damaged. */
+    /** Drops a file that a read found corrupt, and schedules its rebuild. */
     void replace(CorruptCatalogueException e) throws IOException {
         files.drop(e);
-        filed = NOTHING;
-        making.request();
+        caughtUpTo = NOTHING;
+        buildTask.request();
     }
 
     /** Durably deletes the files of a segment and of all later ones, and rebuilds them. */
     void rebuildFrom(int segment) throws IOException {
         var _ = files.dropFrom(segment);
-        filed = NOTHING;
-        making.request();
+        caughtUpTo = NOTHING;
+        buildTask.request();
     }
 
-    /** Whether there may be events that have a table of the index and no file. */
-    boolean isBehind() {
-        return !filed.equals(index.tablesEnd());
+    /** Returns true if some events may have a flushed index but no catalogue file. */
+    boolean hasBacklog() {
+        return !caughtUpTo.equals(index.tablesEnd());
     }
 
-    /** Last failure, null once the work has succeeded. */
+    /** Returns the message of the last failure, or null once the work has succeeded. */
     @Nullable String lastError() {
-        return making.lastError();
+        return buildTask.lastError();
     }
 
-    /** Has an action run once, on any thread, when files have changed. */
+    /** Sets a callback that runs once, on any thread, at the next change of the files. */
     void onNextChange(Runnable action) {
-        waiter.set(action);
+        changeListener.set(action);
     }
 
-    private void tellWaiter() {
-        Runnable action = waiter.getAndSet(null);
+    private void notifyListener() {
+        Runnable action = changeListener.getAndSet(null);
         if (action != null) action.run();
     }
 
-    /** Has these rows taken off, and deleted. */
-    void subtract(List<ExpiryDeltaStore.Id> ids) {
+    /** Schedules these expiry deltas to be applied and then deleted. */
+    void subtract(List<ExpiryDeltaStore.DeltaId> ids) {
         toSubtract.set(ids);
-        making.request();
+        buildTask.request();
     }
 
-    private boolean doNext() throws IOException {
-        boolean hasMore = makeNext();
-        return thin() || hasMore;
+    private boolean runStep() throws IOException {
+        boolean hasMore = buildNextFile();
+        return compact() || hasMore;
     }
 
-    /**
-     * Takes expired events off the files if that can be done now; true if files are missing then.
-     */
-    private boolean thin() throws IOException {
-        List<ExpiryDeltaStore.Id> asked = toSubtract.get();
-        if (asked.isEmpty()) return false;
-        isThinning = true;
-        if (merges.get() > 0) return false; // the last one asks again
-        try (CatalogueFileSet.Held held = files.hold()) {
-            if (!held.areAll() || !files.hasWhole(asked.getLast().segment())) return false;
-            List<ExpiryDeltaStore.Id> ids = expired.list().stream().filter(asked::contains).toList();
-            if (!new CatalogueCompactor(device, files, expired, making::isClosed).run(ids, held.files())) {
-                filed = NOTHING;
+    /** Applies the pending deltas if possible; returns true if files must be rebuilt instead. */
+    private boolean compact() throws IOException {
+        List<ExpiryDeltaStore.DeltaId> requested = toSubtract.get();
+        if (requested.isEmpty()) return false;
+        isCompacting = true;
+        if (merges.get() > 0) return false; // the last merge to finish retries
+        try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
+            if (!held.isComplete() || !files.hasWhole(requested.getLast().segment())) return false;
+            List<ExpiryDeltaStore.DeltaId> ids =
+                    expired.list().stream().filter(requested::contains).toList();
+            if (!new CatalogueCompactor(device, files, expired, buildTask::isClosed)
+                    .run(ids, held.files())) {
+                caughtUpTo = NOTHING;
                 return true;
             }
-            toSubtract.compareAndSet(asked, List.of());
-            tellWaiter();
+            toSubtract.compareAndSet(requested, List.of());
+            notifyListener();
             return false;
         } finally {
-            isThinning = false;
+            isCompacting = false;
             lanes.request();
         }
     }
 
-    /** Makes the first file that is missing; false if there is nothing to do now. */
-    private boolean makeNext() throws IOException {
+    /** Builds the first missing file; returns true if another step should follow immediately. */
+    private boolean buildNextFile() throws IOException {
         BucketIndex.TablesEnd indexed = index.tablesEnd();
-        CatalogueFileId.Place next;
+        CatalogueFileId.FilePosition next;
         Map<Integer, Long> ends;
-        try (CatalogueFileSet.Held held = files.hold()) {
+        try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
             next = held.end();
             ends = held.sequenceEnds();
         }
@@ -177,42 +177,43 @@ final class CatalogueMaintainer implements AutoCloseable {
         int waiting = indexed.segment() - next.segment();
         long start = System.nanoTime();
         long[] frames = index.framesOf(next.segment(), id -> ends.getOrDefault(id, 0L));
-        boolean areAll = frames.length <= MAX_FRAMES || next.part() >= MAX_PARTS;
+        boolean fitsInOneFile = frames.length <= MAX_FRAMES || next.part() >= MAX_PARTS;
         if (waiting > 0 || frames.length > 0) {
             boolean isLate = waiting <= MAX_WAITING && frames.length > MAX_WAITING_FRAMES;
-            make(
+            buildFile(
                     next,
-                    /* isLast= */ waiting > 0 && areAll,
-                    areAll ? frames : Arrays.copyOf(frames, MAX_FRAMES),
+                    /* isLast= */ waiting > 0 && fitsInOneFile,
+                    fitsInOneFile ? frames : Arrays.copyOf(frames, MAX_FRAMES),
                     isLate ? WritePace.PROMPT : WritePace.STEADY);
         }
-        if (waiting <= 0 && areAll) {
-            filed = indexed; // and no second try: damaged frames would be read again and again
+        if (waiting <= 0 && fitsInOneFile) {
+            caughtUpTo = indexed; // do not retry, or corrupt frames would be reread forever
             return false;
         }
         if (waiting <= MAX_WAITING) return true;
         long workMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-        making.requestAfter(REST_FACTOR * workMillis);
+        buildTask.requestAfter(PAUSE_FACTOR * workMillis);
         return false;
     }
 
-    private void make(CatalogueFileId.Place place, boolean isLast, long[] frames, WritePace pace)
+    private void buildFile(
+            CatalogueFileId.FilePosition place, boolean isLast, long[] frames, WritePace pace)
             throws IOException {
         int segment = place.segment();
         CatalogueFileId id = idOf(new SegmentRange(segment, segment)).ofPart(place.part(), isLast);
         if (id.isPart()) files.deletePartsFrom(place);
         EventRowAggregator rows;
         try (FrameCursor cursor = reader.cursor()) {
-            rows = new SegmentRowScanner(segment, making::isClosed).read(frames, cursor);
+            rows = new SegmentRowScanner(segment, buildTask::isClosed).read(frames, cursor);
         }
         if (!index.mayHaveExpired()) {
             write(id, rows.cursor(), () -> pace);
             return;
         }
         RowCursor marked;
-        try (CatalogueFileSet.Held held = files.hold()) {
-            if (!held.end().equals(place)) return; // an earlier one was dropped meanwhile
-            marked = StreamStartMarker.marked(rows, held, _ -> false, reader);
+        try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
+            if (!held.end().equals(place)) return; // an earlier file was dropped
+            marked = StreamStartMarker.mark(rows, held, _ -> false, reader);
         } catch (CorruptCatalogueException e) {
             replace(e);
             return;
@@ -220,17 +221,18 @@ final class CatalogueMaintainer implements AutoCloseable {
         write(id, marked, () -> pace);
     }
 
-    private void write(CatalogueFileId id, RowCursor rows, Supplier<WritePace> pace) throws IOException {
-        new CatalogueFileWriter(device, making::isClosed).write(id, rows, pace);
+    private void write(CatalogueFileId id, RowCursor rows, Supplier<WritePace> pace)
+            throws IOException {
+        new CatalogueFileWriter(device, buildTask::isClosed).write(id, rows, pace);
         files.add(CatalogueFile.open(device, id));
-        tellWaiter();
+        notifyListener();
     }
 
     private CatalogueFileId idOf(SegmentRange range) {
         return new CatalogueFileId(storeId, bucketId, range.first(), range.last());
     }
 
-    private final class Merges implements MergeLanes.Merged {
+    private final class MergeableFiles implements MergeLanes.Merged {
         @Override
         public List<SegmentRange> ranges() {
             return files.ids().stream()
@@ -259,20 +261,20 @@ final class CatalogueMaintainer implements AutoCloseable {
             merges.incrementAndGet();
             boolean isMerged = false;
             try {
-                isMerged = !isThinning && mergeFiles(range, pace);
+                isMerged = !isCompacting && mergeFiles(range, pace);
                 return isMerged;
             } finally {
                 merges.decrementAndGet();
-                if (isThinning || (isMerged && !toSubtract.get().isEmpty())) making.request();
+                if (isCompacting || (isMerged && !toSubtract.get().isEmpty())) buildTask.request();
             }
         }
 
         private boolean mergeFiles(SegmentRange range, Supplier<WritePace> pace)
                 throws IOException {
-            try (CatalogueFileSet.Held held = files.hold()) {
-                if (held.end().segment() <= range.last()) return false; // one was dropped meanwhile
+            try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
+                if (held.end().segment() <= range.last()) return false; // an input was dropped
                 List<CatalogueFile> inputs = CatalogueFileSet.within(range, held.files());
-                if (inputs.size() == 1) return false; // and is made again in one piece
+                if (inputs.size() == 1) return false; // dropped and rebuilt as one file
                 write(
                         idOf(range),
                         new MergingRowCursor(inputs.stream().map(CatalogueFile::rows).toList()),
@@ -285,11 +287,11 @@ final class CatalogueMaintainer implements AutoCloseable {
         }
     }
 
-    /** Cancels the work under way, and begins no more. */
+    /** Cancels the running work, and starts no more. */
     @Override
     public void close() {
-        making.stop();
+        buildTask.stop();
         lanes.close();
-        making.close();
+        buildTask.close();
     }
 }

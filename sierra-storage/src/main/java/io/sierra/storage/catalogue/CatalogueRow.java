@@ -8,10 +8,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * A line of the catalogue: a key and what is known of it. Rows are compared by their keys alone:
- * kind, then name, then number, both unsigned.
- *
- * <p>A row is a view of its bytes as a block has them, so a merge copies most rows unread.
+ * A catalogue row: a key and its values. Rows compare by key only: kind, name, then number, all
+ * unsigned. A row is a view of its stored bytes, so a merge copies most rows without decoding them.
  */
 final class CatalogueRow implements Comparable<CatalogueRow> {
     static final byte[] NO_NAME = {};
@@ -19,7 +17,7 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
     /** Bytes before the name: the kind, and the length of the name. */
     static final int HEAD_BYTES = 2;
 
-    /** More than the days between now and any time that an event can have. */
+    /** Added to a day number to make it positive for every possible event timestamp. */
     private static final long DAY_BIAS = 1 << 20;
 
     private static final VarHandle LONG =
@@ -29,7 +27,7 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
     private final byte[] bytes;
     private final int nameStart;
 
-    /** Offset of the number, which the values follow. */
+    /** Offset of the key's number, which the values follow. */
     private final int nameEnd;
 
     private CatalogueRow(RowKind kind, byte[] bytes, int nameStart, int nameEnd) {
@@ -40,11 +38,10 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
     }
 
     /**
-     * A row with bytes of its own.
+     * Creates a row with its own byte array. Omitted values are 0.
      *
-     * @param name in UTF-8; empty if the kind has none. Of any length in a row that is looked for
-     * @param number see {@link RowKind}
-     * @param values as many as the kind says, or fewer if the others are 0
+     * @param name in UTF-8; empty if the kind has none, and of any length in a search key
+     * @param number its meaning depends on the {@link RowKind}
      */
     static CatalogueRow of(RowKind kind, byte[] name, long number, long... values) {
         byte[] bytes = Arrays.copyOf(name, name.length + (1 + kind.valueCount()) * Long.BYTES);
@@ -54,19 +51,19 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return row;
     }
 
-    /** The row that begins here; the bytes must not change. */
+    /** Returns a view of the row at an offset. The bytes must not be modified afterwards. */
     static CatalogueRow at(byte[] bytes, int offset) {
         int nameStart = offset + HEAD_BYTES;
         int nameEnd = nameStart + Byte.toUnsignedInt(bytes[offset + 1]);
         return new CatalogueRow(RowKind.of(bytes[offset]), bytes, nameStart, nameEnd);
     }
 
-    /** The first row of a kind. */
+    /** Returns the smallest possible key of a kind. */
     static CatalogueRow firstOf(RowKind kind) {
         return of(kind, NO_NAME, 0);
     }
 
-    /** The number of a day's row: first the day (UTC), then the partition. */
+    /** Returns the key number of a {@link RowKind#DAY} row: the UTC day, then the partition. */
     static long day(long timestampNanos, int partitionId) {
         return (EventTally.dayOf(timestampNanos) + DAY_BIAS) << Short.SIZE | partitionId;
     }
@@ -75,7 +72,6 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return kind;
     }
 
-    /** A copy of its name. */
     byte[] name() {
         return Arrays.copyOfRange(bytes, nameStart, nameEnd);
     }
@@ -88,7 +84,7 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return (long) LONG.get(bytes, nameEnd + (1 + index) * Long.BYTES);
     }
 
-    /** Changes a value of a row that nobody else has yet. */
+    /** Sets a value. Allowed only while the row is not shared. */
     void setValue(int index, long value) {
         LONG.set(bytes, nameEnd + (1 + index) * Long.BYTES, value);
     }
@@ -97,42 +93,41 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return Short.toUnsignedInt((short) number());
     }
 
-    /** Day of this row, see {@link EventTally#dayOf}. */
+    /** Returns the day of a {@link RowKind#DAY} row; see {@link EventTally#dayOf}. */
     long day() {
         return (number() >>> Short.SIZE) - DAY_BIAS;
     }
 
-    /** The {@link RowKind#WEIGHT} of one event. */
+    /** Returns the {@link RowKind#WEIGHT} of a single event. */
     static long weightOf(long streamVersion) {
         return streamVersion == 0 ? 2 + 1 : 2;
     }
 
-    /** Streams that begin in the row of a stream: 1 or 0. */
+    /** Returns 1 if the stream starts in this stream row, and 0 otherwise. */
     long streams() {
         return value(RowKind.WEIGHT) & 1;
     }
 
-    /** Last version in the row of a stream. */
     long lastVersion() {
         return value(2);
     }
 
-    /** Whether the row of a stream is the first one of it. */
+    /** Returns true if this is the first row of its stream in any file. */
     boolean begins() {
         return streams() == 1;
     }
 
-    /** Changes the row of a stream that nobody else has yet. */
+    /** Sets a stream row's event count and start flag. Allowed only while the row is not shared. */
     void setWeight(long events, boolean begins) {
         setValue(RowKind.WEIGHT, 2 * events + (begins ? 1 : 0));
     }
 
-    /** Events that the row of a stream stands for. */
+    /** Returns the event count of a stream row. */
     long events() {
         return value(RowKind.WEIGHT) >>> 1;
     }
 
-    /** Bytes that it takes in a block. */
+    /** Returns the encoded size of this row in a block. */
     int lengthBytes() {
         return HEAD_BYTES + nameEnd - nameStart + (1 + kind.valueCount()) * Long.BYTES;
     }
@@ -142,17 +137,18 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         block.put(bytes, nameStart, lengthBytes() - HEAD_BYTES);
     }
 
-    /** The same row with bytes of its own: it does not keep a whole block on the heap. */
+    /** Returns a copy with its own byte array, so that it does not retain a whole block. */
     CatalogueRow copy() {
         int end = nameStart + lengthBytes() - HEAD_BYTES;
-        return new CatalogueRow(kind, Arrays.copyOfRange(bytes, nameStart, end), 0, nameEnd - nameStart);
+        return new CatalogueRow(
+                kind, Arrays.copyOfRange(bytes, nameStart, end), 0, nameEnd - nameStart);
     }
 
-    /** What this row and one of the same key, of later events, say together. */
+    /** Returns the combination of this row and a row of later events with the same key. */
     CatalogueRow with(CatalogueRow newer) {
-        CatalogueRow both = newer.copy();
-        kind.addOlder(both, this);
-        return both;
+        CatalogueRow combined = newer.copy();
+        kind.addOlder(combined, this);
+        return combined;
     }
 
     boolean hasKeyOf(CatalogueRow other) {

@@ -2,7 +2,7 @@ package io.sierra.storage.catalogue;
 
 import java.io.IOException;
 
-/** A file of a catalogue is not what was written. It can be made again. */
+/** Thrown when a catalogue file is corrupt. The file can be rebuilt from the frames. */
 final class CorruptCatalogueException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -13,7 +13,6 @@ final class CorruptCatalogueException extends IOException {
         this.id = id;
     }
 
-    /** The file. */
     CatalogueFileId id() {
         return id;
     }

@@ -10,15 +10,15 @@ import java.util.TreeMap;
 import org.agrona.collections.Int2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers the rows of events, in the order in which those were written. */
+/** Aggregates events, which must arrive in log order, into sorted catalogue rows. */
 final class EventRowAggregator {
-    /** Events whose rows are sorted together; those of earlier ones are packed. */
+    /** Number of events whose stream rows are sorted and packed as one batch. */
     private static final int MAX_UNSORTED = Math.min(50_000, StreamRowSorter.MAX_ROWS);
 
-    /** Each row that is not of a stream, by its key; its values are changed in place. */
+    /** All rows except stream rows, by key. Their values are updated in place. */
     private final NavigableMap<CatalogueRow, CatalogueRow> rows = new TreeMap<>();
 
-    private final Int2ObjectHashMap<Counts> countsOf = new Int2ObjectHashMap<>();
+    private final Int2ObjectHashMap<PartitionCounters> counters = new Int2ObjectHashMap<>();
     private final StreamRowSorter streams = new StreamRowSorter();
     private final List<PackedRowBuffer> sorted = new ArrayList<>();
     private long firstNanos = Long.MAX_VALUE;
@@ -28,46 +28,46 @@ final class EventRowAggregator {
         long nanos = event.timestampNanos();
         firstNanos = Math.min(firstNanos, nanos);
         lastNanos = Math.max(lastNanos, nanos);
-        countsOf.computeIfAbsent(event.partitionId(), Counts::new).add(event);
+        counters.computeIfAbsent(event.partitionId(), PartitionCounters::new).add(event);
         streams.add(event);
         if (streams.size() == MAX_UNSORTED) packStreams();
     }
 
     /**
-     * Rows that counted a partition's last event. The next event mostly has the same name and day,
-     * so its rows need not be looked up.
+     * Caches the rows that counted a partition's last event. The next event usually has the same
+     * name and day, which saves the lookups.
      */
-    private final class Counts {
+    private final class PartitionCounters {
         private final int partitionId;
-        private final CatalogueRow ofPartition;
+        private final CatalogueRow partitionRow;
         private byte[] name = CatalogueRow.NO_NAME;
-        private @Nullable CatalogueRow ofName;
-        private @Nullable CatalogueRow ofDay;
+        private @Nullable CatalogueRow nameRow;
+        private @Nullable CatalogueRow dayRow;
 
-        Counts(int partitionId) {
+        PartitionCounters(int partitionId) {
             this.partitionId = partitionId;
-            this.ofPartition = rowOf(RowKind.PARTITION, CatalogueRow.NO_NAME, partitionId);
+            this.partitionRow = rowOf(RowKind.PARTITION, CatalogueRow.NO_NAME, partitionId);
         }
 
         void add(EventView event) {
-            ofPartition.setValue(0, event.partitionSequence() + 1);
-            increase(ofPartition, 1);
-            if (event.streamVersion() == 0) increase(ofPartition, 2);
-            byte[] itsName = event.storedName();
-            if (ofName == null || !Arrays.equals(name, itsName)) {
-                name = itsName;
-                ofName = rowOf(RowKind.NAME, itsName, partitionId);
+            partitionRow.setValue(0, event.partitionSequence() + 1);
+            increment(partitionRow, 1);
+            if (event.streamVersion() == 0) increment(partitionRow, 2);
+            byte[] eventName = event.storedName();
+            if (nameRow == null || !Arrays.equals(name, eventName)) {
+                name = eventName;
+                nameRow = rowOf(RowKind.NAME, eventName, partitionId);
             }
-            increase(ofName, 0);
+            increment(nameRow, 0);
             long day = CatalogueRow.day(event.timestampNanos(), partitionId);
-            if (ofDay == null || ofDay.number() != day) {
-                ofDay = rowOf(RowKind.DAY, CatalogueRow.NO_NAME, day);
+            if (dayRow == null || dayRow.number() != day) {
+                dayRow = rowOf(RowKind.DAY, CatalogueRow.NO_NAME, day);
             }
-            increase(ofDay, 0);
+            increment(dayRow, 0);
         }
     }
 
-    private static void increase(CatalogueRow row, int index) {
+    private static void increment(CatalogueRow row, int index) {
         row.setValue(index, row.value(index) + 1);
     }
 
@@ -79,25 +79,29 @@ final class EventRowAggregator {
         PackedRowBuffer packed = new PackedRowBuffer();
         rows.values().forEach(packed::add);
         rows.clear();
-        countsOf.clear();
+        counters.clear();
         streams.drainTo(packed::add);
         sorted.add(packed);
     }
 
-    /** Adds events that have expired; they are in no other row. */
+    /** Counts expired events, which are excluded from all other counts. */
     void addExpired(int segment, int partitionId, long events, long endSequence) {
-        CatalogueRow ofSegment = rowOf(RowKind.EXPIRED, CatalogueRow.NO_NAME, segment);
-        ofSegment.setValue(0, ofSegment.value(0) + events);
-        countsOf.computeIfAbsent(partitionId, Counts::new).ofPartition.setValue(0, endSequence);
+        CatalogueRow expiredRow = rowOf(RowKind.EXPIRED, CatalogueRow.NO_NAME, segment);
+        expiredRow.setValue(0, expiredRow.value(0) + events);
+        counters.computeIfAbsent(partitionId, PartitionCounters::new)
+                .partitionRow
+                .setValue(0, endSequence);
     }
 
-    /** Adds the row of the segment that has all these events. */
+    /** Adds the segment row, with the time range of all events added so far. */
     void addSegment(int segment) {
-        CatalogueRow row = CatalogueRow.of(RowKind.SEGMENT, CatalogueRow.NO_NAME, segment, firstNanos, lastNanos);
+        CatalogueRow row =
+                CatalogueRow.of(
+                        RowKind.SEGMENT, CatalogueRow.NO_NAME, segment, firstNanos, lastNanos);
         rows.put(row, row);
     }
 
-    /** All rows in their order, anew for each call; no event is to be added afterwards. */
+    /** Returns a new sorted cursor over all rows. No events may be added afterwards. */
     RowCursor cursor() throws IOException {
         if (sorted.isEmpty() || !rows.isEmpty() || streams.size() > 0) packStreams();
         return sorted.size() == 1

@@ -17,38 +17,37 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Takes events off the rows of streams that have expired, but are still in the files. */
+/** Adjusts query results for events that have expired but that the files still count. */
 final class ExpiredEventFilter {
-    /** Most streams with orders that a count looks at: each takes a search among its events. */
+    /** Maximum number of trimmed streams that a count adjusts for, since each needs a search. */
     static final int MAX_STREAMS = 250;
 
     private final BucketReader reader;
-    private final Erasures orders;
+    private final Erasures tombstones;
 
     /** Watermarks at the start of the request, by partition. */
     private final Map<Integer, Long> ends = new HashMap<>();
 
-    /** Serves one request. Must be created before the rows of the request are read. */
+    /** Creates a filter for one request. Must be called before the request reads any rows. */
     ExpiredEventFilter(BucketReader reader, Map<Integer, Watermark> watermarks) {
         this.reader = reader;
         watermarks.forEach((partitionId, watermark) -> ends.put(partitionId, watermark.end()));
-        this.orders = reader.erasures();
+        this.tombstones = reader.erasures();
     }
 
-    /** Shows all rows from one on. */
-    interface Rows {
+    /** Opens a cursor over all rows, starting at a given key. */
+    interface RowSource {
         RowCursor from(CatalogueRow first) throws IOException;
     }
 
-    /** Number of the events that readers see, by the row of all of a stream. */
+    /** Returns the number of unexpired events, given a stream's fully merged row. */
     long eventsLeft(CatalogueRow stream) throws IOException {
-        if (!orders.hasExpiries()) return stream.events();
+        if (!tombstones.hasExpiries()) return stream.events();
         StreamId id = StreamId.ofUtf8(stream.name());
-        if (!orders.mayExpire(id, stream.partitionId())) return stream.events();
+        if (!tombstones.mayExpire(id, stream.partitionId())) return stream.events();
         long end = stream.lastVersion() + 1;
         long[] first = {end};
-        // Trims up to the row's last event apply, and none that follows an event which the row
-        // lacks.
+        // Apply all trims up to the row's last event, but none after an event that the row lacks.
         long watermark =
                 Math.max(
                         ends.getOrDefault(stream.partitionId(), 0L),
@@ -73,26 +72,29 @@ final class ExpiredEventFilter {
     }
 
     /**
-     * Corrects a count of the streams from one row up to another, exclusive, unless orders concern
-     * too many streams. That does not depend on the range, so counts can be subtracted.
+     * Corrects a count of the streams in [first, end), unless tombstones affect too many streams.
+     * That limit ignores the range, so that counts of different ranges can be subtracted.
      */
-    void subtract(Rows rows, CatalogueRow first, CatalogueRow end, RowCountAccumulator tally) throws IOException {
-        if (!orders.hasExpiries()) return;
-        for (CatalogueRow stream : concerned(rows)) {
-            if (stream.compareTo(first) >= 0 && stream.compareTo(end) < 0 && tally.wants(stream)) {
+    void subtract(RowSource rows, CatalogueRow first, CatalogueRow end, RowCountAccumulator tally)
+            throws IOException {
+        if (!tombstones.hasExpiries()) return;
+        for (CatalogueRow stream : affectedStreams(rows)) {
+            if (stream.compareTo(first) >= 0
+                    && stream.compareTo(end) < 0
+                    && tally.includes(stream)) {
                 long left = eventsLeft(stream);
-                // After a crash amid a thinning, no row may say that the stream begins.
+                // After a crash during catalogue compaction, no row may have the start flag.
                 tally.subtract(stream.streams() - Math.min(1, left), stream.events() - left);
             }
         }
     }
 
-    /** Rows of the streams that orders may concern; none if they are too many. */
-    private Set<CatalogueRow> concerned(Rows rows) throws IOException {
-        List<StreamId> trimmed = orders.trimmedStreams(MAX_STREAMS + 1);
+    /** Returns the rows of the streams that tombstones may affect; empty if there are too many. */
+    private Set<CatalogueRow> affectedStreams(RowSource rows) throws IOException {
+        List<StreamId> trimmed = tombstones.trimmedStreams(MAX_STREAMS + 1);
         if (trimmed.size() > MAX_STREAMS) return Set.of();
         Set<CatalogueRow> found = new HashSet<>();
-        for (String prefix : orders.expiringPrefixes()) {
+        for (String prefix : tombstones.expiringPrefixes()) {
             byte[] bytes = prefix.getBytes(StandardCharsets.UTF_8);
             add(rows, bytes, new StreamRange(bytes, CatalogueRow.NO_NAME)::hasPrefix, found);
         }
@@ -102,12 +104,13 @@ final class ExpiredEventFilter {
         return found.size() > MAX_STREAMS ? Set.of() : found;
     }
 
-    private static void add(Rows rows, byte[] first, Predicate<byte[]> isWanted, Set<CatalogueRow> found)
+    private static void add(
+            RowSource rows, byte[] first, Predicate<byte[]> matches, Set<CatalogueRow> found)
             throws IOException {
         if (found.size() > MAX_STREAMS) return;
         RowCursor cursor = rows.from(CatalogueRow.of(RowKind.STREAM, first, 0));
         CatalogueRow row = cursor.next();
-        while (row != null && isWanted.test(row.name()) && found.size() <= MAX_STREAMS) {
+        while (row != null && matches.test(row.name()) && found.size() <= MAX_STREAMS) {
             found.add(row.copy());
             row = cursor.next();
         }

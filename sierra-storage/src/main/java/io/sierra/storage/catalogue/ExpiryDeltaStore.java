@@ -15,15 +15,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Files with the rows of events that a rewrite takes out of a segment. They are written before it,
- * while the events can be read, and deleted when the catalogue has taken them off its own files. So
- * no other segment has to be read for that.
+ * Stores expiry deltas: files with the rows of the events that compaction removes from a segment. A
+ * delta is written before the compaction, while its events are readable, and deleted once it has
+ * been subtracted from the catalogue files. No other segment has to be read.
  *
- * <p>A file is named by how many events of its segment had expired before these. Each file of the
- * catalogue has that number, too, so nothing is taken off twice.
+ * <p>A delta's name includes the number of events that had already expired in its segment.
+ * Catalogue files record the same number, so no delta is subtracted twice.
  */
 final class ExpiryDeltaStore {
-    /** Frames of one file, whose rows are on the heap until it is written. */
+    /** Maximum number of frames per file, since their rows are buffered on the heap. */
     private static final int MAX_FRAMES = 200_000;
 
     private static final Pattern NAME = Pattern.compile("(\\d{10})\\.expired-(\\d{1,18})\\.cidx");
@@ -32,12 +32,8 @@ final class ExpiryDeltaStore {
     private final UUID storeId;
     private final int bucketId;
 
-    /**
-     * Name of one of the files.
-     *
-     * @param before events of the segment that had expired earlier
-     */
-    record Id(int segment, long before) {}
+    /** Identifies a delta; {@code before} counts the segment's previously expired events. */
+    record DeltaId(int segment, long before) {}
 
     ExpiryDeltaStore(Device device, UUID storeId, int bucketId) {
         this.device = device;
@@ -46,17 +42,16 @@ final class ExpiryDeltaStore {
     }
 
     /**
-     * Writes the rows of a segment's events that these orders let expire, in the place of those
-     * that an attempt without a rewrite has left.
+     * Writes deltas for the events that the tombstones expire, replacing any deltas left by an
+     * aborted compaction. Returns the number of events already removed from the segment.
      *
-     * @param frames all of the segment, ascending
-     * @return number of events that have already been removed from the segment
+     * @param frames all frames of the segment, in ascending order
      */
     long write(
             int segment,
             long[] frames,
             FrameCursor cursor,
-            Erasures orders,
+            Erasures tombstones,
             BooleanSupplier cancelled)
             throws IOException {
         long expired = new SegmentRowScanner(segment, cancelled).countExpired(frames, cursor);
@@ -66,12 +61,14 @@ final class ExpiryDeltaStore {
                         .toList());
         long before = expired;
         for (int first = 0; first < frames.length; first += MAX_FRAMES) {
-            long[] some =
+            long[] batch =
                     Arrays.copyOfRange(frames, first, Math.min(frames.length, first + MAX_FRAMES));
-            EventRowAggregator rows = new SegmentRowScanner(segment, cancelled).readExpiring(some, cursor, orders);
+            EventRowAggregator rows =
+                    new SegmentRowScanner(segment, cancelled)
+                            .readExpiring(batch, cursor, tombstones);
             CatalogueRow count = rows.cursor().next();
             if (count == null) continue;
-            Id id = new Id(segment, before);
+            DeltaId id = new DeltaId(segment, before);
             new CatalogueFileWriter(device, cancelled)
                     .write(fileId(id), pathOf(id), rows.cursor(), () -> WritePace.STEADY);
             before += count.value(0);
@@ -79,31 +76,34 @@ final class ExpiryDeltaStore {
         return expired;
     }
 
-    /** All files, in the order in which they apply. */
-    List<Id> list() throws IOException {
+    /** Returns all deltas, in the order in which they must be applied. */
+    List<DeltaId> list() throws IOException {
         return device.list(CatalogueFileId.directory(bucketId)).stream()
                 .map(NAME::matcher)
                 .filter(Matcher::matches)
                 .filter(name -> Long.parseLong(name.group(1)) <= Integer.MAX_VALUE)
-                .map(name -> new Id(Integer.parseInt(name.group(1)), Long.parseLong(name.group(2))))
-                .sorted(Comparator.comparingInt(Id::segment).thenComparingLong(Id::before))
+                .map(name ->
+                        new DeltaId(Integer.parseInt(name.group(1)), Long.parseLong(name.group(2))))
+                .sorted(
+                        Comparator.comparingInt(DeltaId::segment)
+                                .thenComparingLong(DeltaId::before))
                 .toList();
     }
 
-    CatalogueFile open(Id id) throws IOException {
+    CatalogueFile open(DeltaId id) throws IOException {
         return CatalogueFile.open(device, fileId(id), pathOf(id));
     }
 
-    void delete(List<Id> ids) throws IOException {
-        for (Id id : ids) device.delete(pathOf(id));
+    void delete(List<DeltaId> ids) throws IOException {
+        for (DeltaId id : ids) device.delete(pathOf(id));
         if (!ids.isEmpty()) device.syncDirectory(CatalogueFileId.directory(bucketId));
     }
 
-    private CatalogueFileId fileId(Id id) {
+    private CatalogueFileId fileId(DeltaId id) {
         return new CatalogueFileId(storeId, bucketId, id.segment, id.segment);
     }
 
-    private String pathOf(Id id) {
+    private String pathOf(DeltaId id) {
         return String.format(
                 Locale.ROOT,
                 "%s/%010d.expired-%d.cidx",

@@ -13,9 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
 /**
- * Rows of the events that no file of the catalogue has yet: those whose index is in memory, and a
- * few more at most. They are read when somebody asks, and kept, so an append costs nothing and each
- * event is read once.
+ * In-memory rows for the newest events, which are not in a catalogue file yet. The events are
+ * scanned on demand and their rows cached, so appends cost nothing and each event is read once.
  */
 final class InMemoryRowTable {
     private final BucketReader reader;
@@ -25,15 +24,11 @@ final class InMemoryRowTable {
     /** Next sequence to read, by partition. */
     private final Map<Integer, Long> next;
 
-    /** Each row by its key; a change replaces it. */
-    private final ConcurrentSkipListMap<CatalogueRow, CatalogueRow> rows = new ConcurrentSkipListMap<>();
+    /** All rows, by key. An update replaces the row instead of modifying it. */
+    private final ConcurrentSkipListMap<CatalogueRow, CatalogueRow> rows =
+            new ConcurrentSkipListMap<>();
 
-    /**
-     * Nothing is read yet.
-     *
-     * @param watermarks of the bucket's partitions
-     * @param ends exclusive ends of the partitions that the files have
-     */
+    /** Creates an empty table that starts at {@code ends}, the files' end sequence by partition. */
     InMemoryRowTable(
             BucketReader reader,
             Map<Integer, Watermark> watermarks,
@@ -45,8 +40,8 @@ final class InMemoryRowTable {
         this.next = new HashMap<>(ends);
     }
 
-    /** Number of events that have not been read yet. */
-    synchronized long unfiled(IntPredicate partitions) {
+    /** Returns the number of committed events in these partitions that are not scanned yet. */
+    synchronized long unscannedEvents(IntPredicate partitions) {
         return watermarks.entrySet().stream()
                 .filter(partition -> partitions.test(partition.getKey()))
                 .mapToLong(partition ->
@@ -54,12 +49,9 @@ final class InMemoryRowTable {
                 .sum();
     }
 
-    /**
-     * Reads the events of these partitions that were confirmed since the last call.
-     *
-     * @param files that these rows follow
-     */
-    synchronized void catchUp(IntPredicate partitions, CatalogueFileSet.Held files) throws IOException {
+    /** Scans the events committed since the last call. {@code files} precede this table. */
+    synchronized void catchUp(IntPredicate partitions, CatalogueFileSet.FileSnapshot files)
+            throws IOException {
         EventRowAggregator added = new EventRowAggregator();
         Map<Integer, Long> ends = new HashMap<>();
         for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
@@ -81,7 +73,7 @@ final class InMemoryRowTable {
         }
         RowCursor sorted =
                 !ends.isEmpty() && mayHaveExpired.getAsBoolean()
-                        ? StreamStartMarker.marked(added, files, rows::containsKey, reader)
+                        ? StreamStartMarker.mark(added, files, rows::containsKey, reader)
                         : added.cursor();
         for (CatalogueRow row = sorted.next(); row != null; row = sorted.next()) {
             CatalogueRow own = row.copy();
@@ -90,17 +82,18 @@ final class InMemoryRowTable {
         next.putAll(ends);
     }
 
-    /** Adds the streams from one row up to another, exclusive, as they were at one instant. */
-    synchronized void count(CatalogueRow first, CatalogueRow end, RowCountAccumulator tally) throws IOException {
+    /** Atomically adds the streams in [first, end) to a tally. */
+    synchronized void count(CatalogueRow first, CatalogueRow end, RowCountAccumulator tally)
+            throws IOException {
         tally.addStreams(rowsFrom(first), end);
     }
 
-    /** All rows that are not of streams, as they were at one instant. */
-    synchronized List<CatalogueRow> heads() {
+    /** Returns a consistent copy of the rows that sort before the stream rows. */
+    synchronized List<CatalogueRow> summaryRows() {
         return List.copyOf(rows.headMap(CatalogueRow.firstOf(RowKind.STREAM)).values());
     }
 
-    /** Rows from this one on, or from where it would be. */
+    /** Returns a cursor over the rows at or after {@code first}. */
     RowCursor rowsFrom(CatalogueRow first) {
         Iterator<CatalogueRow> found = rows.tailMap(first, true).values().iterator();
         return () -> found.hasNext() ? found.next() : null;

@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of several cursors as one: what they say of the same key is put together. */
+/** Merges sorted row cursors into one, combining the rows that have the same key. */
 final class MergingRowCursor implements RowCursor {
-    private final CursorHeap<Head> heap;
+    private final CursorHeap<PeekingCursor> heap;
     private boolean hasMore;
 
-    /** A cursor and the row that it has given last. */
-    private static final class Head {
+    /** A cursor with its current row. */
+    private static final class PeekingCursor {
         private final RowCursor cursor;
         private @Nullable CatalogueRow row;
 
-        Head(RowCursor cursor) {
+        PeekingCursor(RowCursor cursor) {
             this.cursor = cursor;
         }
 
@@ -30,16 +30,12 @@ final class MergingRowCursor implements RowCursor {
         }
     }
 
-    /**
-     * Before the first row.
-     *
-     * @param cursors those of earlier events first
-     */
+    /** Creates a merge of cursors, which must be ordered from oldest to newest events. */
     MergingRowCursor(List<RowCursor> cursors) throws IOException {
         heap =
                 new CursorHeap<>(
-                        cursors.stream().map(Head::new).toList(),
-                        Head::next,
+                        cursors.stream().map(PeekingCursor::new).toList(),
+                        PeekingCursor::next,
                         head -> head.row().kind().rank(),
                         (a, b) -> a.row().compareTo(b.row()));
         hasMore = heap.next();

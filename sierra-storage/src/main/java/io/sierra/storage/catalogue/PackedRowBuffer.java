@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Sorted rows in memory, in the format of a file. */
+/** An in-memory buffer of sorted rows, in the block format of a catalogue file. */
 final class PackedRowBuffer {
     private final List<ByteBuffer> blocks = new ArrayList<>();
 
-    /** Adds a row that comes after all others. */
+    /** Appends a row, which must sort after all rows added before. */
     void add(CatalogueRow row) {
         if (blocks.isEmpty() || !RowBlock.put(blocks.getLast(), row)) {
             blocks.add(RowBlock.newBuffer());

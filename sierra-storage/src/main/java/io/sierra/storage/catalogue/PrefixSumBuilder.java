@@ -4,34 +4,34 @@ import java.util.TreeSet;
 import org.agrona.collections.Int2ObjectHashMap;
 
 /**
- * Running totals of the streams in a file, so that a count of any range of names reads a few blocks
- * at each of its ends. The blocks are in groups. For each group after the first, and for each
- * partition with streams before it, the file ends with a row of the kind {@link RowKind#SUM}.
+ * Builds a file's prefix sums of streams and events, so that counting any name range reads only a
+ * few blocks at each end. Blocks form groups. The file ends with one {@link RowKind#SUM} row for
+ * each group after the first and each partition that has streams before that group.
  */
 final class PrefixSumBuilder {
-    /** Blocks of a group, for up to {@link #PARTITIONS} partitions. */
+    /** Number of blocks per group, for up to {@link #PARTITIONS} partitions. */
     private static final int GROUP_BLOCKS = 16;
 
-    /** More partitions make longer groups, so the sums stay a small part of the file. */
+    /** Groups grow with each multiple of this many partitions, to keep the sums small. */
     private static final int PARTITIONS = 32;
 
-    /** Streams and events so far, by partition. */
+    /** Running totals of streams and events, by partition. */
     private final Int2ObjectHashMap<long[]> totals = new Int2ObjectHashMap<>();
 
     private final PackedRowBuffer rows = new PackedRowBuffer();
     private int partitions;
 
-    /** Blocks of a group in a file with rows of so many partitions. */
+    /** Returns the number of blocks per group in a file with this many partitions. */
     static long groupBlocks(int partitions) {
         return (long) GROUP_BLOCKS * Math.max(1, Math.ceilDiv(partitions, PARTITIONS));
     }
 
-    /** The first row of a group's sums; its number is first the group, then the partition. */
+    /** Returns the smallest key of a group's sum rows, whose number is group, then partition. */
     static CatalogueRow firstOf(long group) {
         return CatalogueRow.of(RowKind.SUM, CatalogueRow.NO_NAME, group << Short.SIZE);
     }
 
-    /** Takes the next row of the file. */
+    /** Adds the file's next row to the running totals. */
     void add(CatalogueRow row) {
         if (row.kind() == RowKind.PARTITION) partitions++;
         if (row.kind() != RowKind.STREAM) return;
@@ -40,12 +40,13 @@ final class PrefixSumBuilder {
         total[1] += row.events();
     }
 
-    /** Notes that the next row is the first of a block. */
+    /** Starts a new block, and records the totals if the block starts a group. */
     void beginBlock(long number) {
         if (number % groupBlocks(partitions) != 0) return;
         long first = firstOf(number / groupBlocks(partitions)).number();
         for (int id : new TreeSet<>(totals.keySet())) {
-            rows.add(CatalogueRow.of(RowKind.SUM, CatalogueRow.NO_NAME, first | id, totals.get(id)));
+            rows.add(
+                    CatalogueRow.of(RowKind.SUM, CatalogueRow.NO_NAME, first | id, totals.get(id)));
         }
     }
 

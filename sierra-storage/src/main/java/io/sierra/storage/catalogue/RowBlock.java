@@ -7,8 +7,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@value #LENGTH} bytes of a catalogue's file: a checksum, the length of the rows, the rows. A row
- * is in one block, so a look-up reads the first row of a few blocks and then one of them.
+ * Encodes the {@value #LENGTH}-byte blocks of a catalogue file: checksum, end offset, rows. No row
+ * spans blocks, so a lookup binary-searches the blocks' first rows and then scans one block.
  */
 final class RowBlock {
     static final int LENGTH = 16 << 10;
@@ -19,7 +19,7 @@ final class RowBlock {
 
     private RowBlock() {}
 
-    /** An empty block to put rows into. */
+    /** Returns an empty block, positioned for the first row. */
     static ByteBuffer newBuffer() {
         return ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN).position(ROWS_OFFSET);
     }
@@ -32,14 +32,14 @@ final class RowBlock {
         return block.position() == ROWS_OFFSET;
     }
 
-    /** Puts a row; false if there is no room for it. */
+    /** Appends a row; returns false if it does not fit. */
     static boolean put(ByteBuffer block, CatalogueRow row) {
         if (block.remaining() < row.lengthBytes()) return false;
         row.putInto(block);
         return true;
     }
 
-    /** The rows that have been put into a block. */
+    /** Returns a view of the rows appended to a block so far. */
     static ByteBuffer rowsOf(ByteBuffer block) {
         return block.duplicate()
                 .order(ByteOrder.LITTLE_ENDIAN)
@@ -47,7 +47,7 @@ final class RowBlock {
                 .position(ROWS_OFFSET);
     }
 
-    /** Ends a block, ready to be written. */
+    /** Pads and checksums a block, and flips it for writing. */
     static void seal(ByteBuffer block, CatalogueFileId id, long number) {
         block.putInt(END_OFFSET, block.position());
         Arrays.fill(block.array(), block.position(), LENGTH, (byte) 0);
@@ -56,12 +56,9 @@ final class RowBlock {
         block.flip();
     }
 
-    /**
-     * Verifies a block and sets its position to the first row, its limit after the last one.
-     *
-     * @throws CorruptCatalogueException if it is not what was written there
-     */
-    static void open(ByteBuffer block, CatalogueFileId id, long number) throws CorruptCatalogueException {
+    /** Verifies a block's checksum, and sets its position and limit to enclose the rows. */
+    static void open(ByteBuffer block, CatalogueFileId id, long number)
+            throws CorruptCatalogueException {
         int end = block.getInt(END_OFFSET);
         if (block.getInt(CHECKSUM_OFFSET) != checksum(block, id, number)
                 || end <= ROWS_OFFSET
@@ -71,7 +68,7 @@ final class RowBlock {
         block.limit(end).position(ROWS_OFFSET);
     }
 
-    /** The next row, which shares the bytes of the block; null after the last one. */
+    /** Returns the next row as a view of the block's bytes, or null at the end. */
     static @Nullable CatalogueRow next(ByteBuffer block) {
         if (!block.hasRemaining()) return null;
         CatalogueRow row = CatalogueRow.at(block.array(), block.position());
@@ -79,14 +76,14 @@ final class RowBlock {
         return row;
     }
 
-    /** Checksum of the whole block, seeded with its place. */
+    /** Computes a block's checksum, seeded with its file id and block number. */
     private static int checksum(ByteBuffer block, CatalogueFileId id, long number) {
-        ByteBuffer place = ByteBuffer.allocate(3 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        place.putLong((long) id.bucketId() << Integer.SIZE | id.firstSegment());
-        place.putLong(id.storeId().getLeastSignificantBits() ^ id.lastSegment());
-        place.putLong((long) id.partCode() << (Long.SIZE - Short.SIZE) | number);
+        ByteBuffer prefix = ByteBuffer.allocate(3 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        prefix.putLong((long) id.bucketId() << Integer.SIZE | id.firstSegment());
+        prefix.putLong(id.storeId().getLeastSignificantBits() ^ id.lastSegment());
+        prefix.putLong((long) id.partCode() << (Long.SIZE - Short.SIZE) | number);
         CRC32C crc = new CRC32C();
-        crc.update(place.flip());
+        crc.update(prefix.flip());
         crc.update(block.array(), END_OFFSET, LENGTH - END_OFFSET);
         return (int) crc.getValue();
     }

@@ -9,21 +9,16 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds up what rows say of numbers of events. Each event is in the rows of one file, or in the open
- * ones, so rows of the same key need not be merged.
+ * Sums the stream and event counts in catalogue rows. Each event is counted in exactly one file or
+ * in the in-memory table, so rows with the same key need not be merged first.
  */
 final class RowCountAccumulator {
     private final EventTally tally = new EventTally();
     private final IntPredicate partitions;
 
-    /** Kind of the rows with the groups that are asked for, if any are. */
+    /** The row kind that holds the requested grouping; null if the count is not grouped. */
     private final @Nullable RowKind groups;
 
-    /**
-     * An empty tally.
-     *
-     * @param partitions whose events are wanted
-     */
     RowCountAccumulator(EventGrouping by, IntPredicate partitions) {
         this.partitions = partitions;
         this.groups =
@@ -34,9 +29,9 @@ final class RowCountAccumulator {
                 };
     }
 
-    /** Adds all rows of a file; reads only those that matter. */
+    /** Adds a file's counts, reading only the rows of the requested grouping. */
     void add(CatalogueFile file) throws IOException {
-        file.heads().forEach(this::add);
+        file.summaryRows().forEach(this::add);
         if (groups == null) return;
         RowCursor rows = file.rowsFrom(CatalogueRow.firstOf(groups));
         CatalogueRow row = rows.next();
@@ -46,7 +41,7 @@ final class RowCountAccumulator {
         }
     }
 
-    /** Adds a row; many have nothing to add. */
+    /** Adds a row's counts; ignores rows of other kinds and partitions. */
     void add(CatalogueRow row) {
         boolean isCounted = row.kind() == RowKind.PARTITION || row.kind() == groups;
         if (!isCounted || !partitions.test(row.partitionId())) return;
@@ -60,29 +55,29 @@ final class RowCountAccumulator {
         }
     }
 
-    /** Adds streams up to a row, exclusive, and their events. */
+    /** Adds the stream rows that sort before {@code end}, and their events. */
     void addStreams(RowCursor rows, CatalogueRow end) throws IOException {
-        for (CatalogueRow row = rows.next(); row != null && row.compareTo(end) < 0; row = rows.next()) {
+        for (CatalogueRow row = rows.next();
+                row != null && row.compareTo(end) < 0;
+                row = rows.next()) {
 
             if (partitions.test(row.partitionId())) tally.add(row.streams(), row.events());
         }
     }
 
-    /**
-     * Adds sums up to a row, exclusive.
-     *
-     * @param sign -1 to subtract them
-     */
+    /** Adds the sum rows that sort before {@code end}; subtracts them if {@code sign} is -1. */
     void addSums(RowCursor rows, CatalogueRow end, int sign) throws IOException {
-        for (CatalogueRow row = rows.next(); row != null && row.compareTo(end) < 0; row = rows.next()) {
+        for (CatalogueRow row = rows.next();
+                row != null && row.compareTo(end) < 0;
+                row = rows.next()) {
             if (partitions.test(row.partitionId())) {
                 tally.add(sign * row.value(0), sign * row.value(1));
             }
         }
     }
 
-    /** Whether a row is of a partition that is counted. */
-    boolean wants(CatalogueRow row) {
+    /** Returns true if the row belongs to one of the partitions being counted. */
+    boolean includes(CatalogueRow row) {
         return partitions.test(row.partitionId());
     }
 

@@ -3,8 +3,8 @@ package io.sierra.storage.catalogue;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Shows rows in ascending order, no two of the same key. */
+/** A cursor over catalogue rows with unique keys, in ascending order. */
 interface RowCursor {
-    /** The next row; null at the end. */
+    /** Returns the next row, or null at the end. */
     @Nullable CatalogueRow next() throws IOException;
 }

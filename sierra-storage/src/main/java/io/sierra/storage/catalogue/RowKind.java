@@ -1,37 +1,34 @@
 package io.sierra.storage.catalogue;
 
-/** Kind of a row. Rows are sorted by this first. */
+/** The kind of a catalogue row, which is the first component of its sort key. */
 enum RowKind {
-    /** Segment {@code number}: how many of its events have expired, and are in no other row. */
+    /** Key: segment. Value: the number of its expired events, which no other row counts. */
     EXPIRED(6, 1),
 
-    /** Segment {@code number}: times of its earliest and its latest event. */
+    /** Key: segment. Values: the timestamps of its earliest and latest event. */
     SEGMENT(0, 2),
 
-    /**
-     * Partition {@code number}: end of its sequences in these segments, exclusive; how many events
-     * there are; how many streams begin here.
-     */
+    /** Key: partition. Values: exclusive end sequence, event count, number of stream starts. */
     PARTITION(1, 3),
 
-    /** Name of events in partition {@code number}: how many events have it. */
+    /** Key: event name and partition. Value: the event count. */
     NAME(2, 1),
 
-    /** Day in a partition, see {@link CatalogueRow#day}: how many events are of it. */
+    /** Key: day and partition; see {@link CatalogueRow#day}. Value: the event count. */
     DAY(3, 1),
 
     /**
-     * Name of a stream in partition {@code number}: high and low half of its partition key, its
-     * last version, the time of its last event, its {@link #WEIGHT}.
+     * Key: stream name and partition. Values: the high and low half of the partition key, the last
+     * version, the last timestamp, and the {@link #WEIGHT}.
      */
     STREAM(4, 5),
 
-    /** Streams that begin in earlier blocks of the file, and their events: see {@link PrefixSumBuilder}. */
+    /** Stream and event totals of the file's earlier blocks; see {@link PrefixSumBuilder}. */
     SUM(5, 2);
 
     /**
-     * Value of a stream's row: twice the events that it stands for, plus 1 if it begins here: if no
-     * earlier file has a row of the stream.
+     * Index of the stream row value that holds twice the event count, plus 1 if the stream starts
+     * here, meaning that no earlier file has a row for the stream.
      */
     static final int WEIGHT = 4;
 
@@ -43,12 +40,12 @@ enum RowKind {
         this.valueCount = valueCount;
     }
 
-    /** Number of the kind in a file. */
+    /** Returns the code that identifies this kind on disk. */
     int code() {
         return code;
     }
 
-    /** Number that ascends with the order of the kinds. */
+    /** Returns the position of this kind in the sort order. */
     int rank() {
         return this == EXPIRED ? 0 : code + 1;
     }
@@ -57,7 +54,6 @@ enum RowKind {
         return valueCount;
     }
 
-    /** The kind with this {@link #code}. */
     static RowKind of(int code) {
         return switch (code) {
             case 0 -> SEGMENT;
@@ -71,7 +67,7 @@ enum RowKind {
         };
     }
 
-    /** Lets a row say, too, what one of the same key says about earlier events. */
+    /** Merges into {@code row} the values of a row of earlier events with the same key. */
     void addOlder(CatalogueRow row, CatalogueRow older) {
         switch (this) {
             case SEGMENT -> {

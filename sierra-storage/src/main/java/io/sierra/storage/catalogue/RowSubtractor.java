@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a file without expired events, see {@link ExpiryDeltaStore}. A row goes with its last
- * event. A stream that has lost its rows in all earlier files begins in this one.
+ * Computes the rows of one catalogue file after subtracting expiry deltas. A row with no events
+ * left is dropped. A stream whose rows in all earlier files were dropped now starts in this file.
  */
 final class RowSubtractor {
     private final CatalogueFile file;
@@ -16,32 +16,35 @@ final class RowSubtractor {
     private final List<CatalogueFile> expired;
     private final List<CatalogueFile> earlier;
 
-    /** Change in the number of streams that begin here, by partition. */
-    private final Map<Integer, Long> moreStreams = new HashMap<>();
+    /** Change in the number of streams that start in this file, by partition. */
+    private final Map<Integer, Long> streamCountChanges = new HashMap<>();
 
     /**
-     * Finds out what changes.
+     * Computes the changes to the stream counts.
      *
-     * @param toSubtract rows of expired events that the file still counts
-     * @param expired those, and those of the earlier files
-     * @param earlier all files before it, as they are from now on
+     * @param toSubtract the deltas that still have to be subtracted from this file
+     * @param expired all deltas for this file and for the earlier files
+     * @param earlier all earlier files, already compacted
      */
     RowSubtractor(
-            CatalogueFile file, List<CatalogueFile> toSubtract, List<CatalogueFile> expired, List<CatalogueFile> earlier)
+            CatalogueFile file,
+            List<CatalogueFile> toSubtract,
+            List<CatalogueFile> expired,
+            List<CatalogueFile> earlier)
             throws IOException {
         this.file = file;
         this.toSubtract = toSubtract;
         this.expired = expired;
         this.earlier = earlier;
-        CatalogueFile.Finder finder = file.new Finder();
-        Pass pass = new Pass();
+        CatalogueFile.RowFinder finder = file.new RowFinder();
+        SubtractionPass pass = new SubtractionPass();
         RowCursor keys = merged(expired);
         for (CatalogueRow key = keys.next(); key != null; key = keys.next()) {
             CatalogueRow row = key.kind() == RowKind.STREAM ? finder.find(key) : null;
             if (row == null) continue;
-            CatalogueRow left = pass.thin(row);
-            long more = (left == null ? 0 : left.streams()) - row.streams();
-            if (more != 0) moreStreams.merge(row.partitionId(), more, Long::sum);
+            CatalogueRow left = pass.compact(row);
+            long change = (left == null ? 0 : left.streams()) - row.streams();
+            if (change != 0) streamCountChanges.merge(row.partitionId(), change, Long::sum);
         }
     }
 
@@ -49,73 +52,76 @@ final class RowSubtractor {
         return new MergingRowCursor(files.stream().map(CatalogueFile::rows).toList());
     }
 
-    /** Whether they are those of the file. */
-    boolean areUnchanged() {
-        return toSubtract.isEmpty() && moreStreams.isEmpty();
+    /** Returns true if compaction would not change the file. */
+    boolean isUnchanged() {
+        return toSubtract.isEmpty() && streamCountChanges.isEmpty();
     }
 
     RowCursor cursor() throws IOException {
-        RowCursor gone = merged(toSubtract);
+        RowCursor deltas = merged(toSubtract);
         RowCursor counts =
                 () -> {
-                    CatalogueRow row = gone.next();
+                    CatalogueRow row = deltas.next();
                     return row != null && row.kind() == RowKind.EXPIRED ? row : null;
                 };
         RowCursor all = new MergingRowCursor(List.of(file.rows(), counts));
-        Pass pass = new Pass();
+        SubtractionPass pass = new SubtractionPass();
         return () -> {
             for (CatalogueRow row = all.next(); row != null; row = all.next()) {
-                CatalogueRow left = pass.thin(row);
+                CatalogueRow left = pass.compact(row);
                 if (left != null) return left;
             }
             return null;
         };
     }
 
-    /** Takes rows of the file in ascending order. */
-    private final class Pass {
-        private final Search gone = new Search(merged(toSubtract));
-        private final Search concerned = new Search(merged(expired));
+    /** One pass over the file's rows, which must be supplied in ascending order. */
+    private final class SubtractionPass {
+        private final ForwardRowSearch deltas = new ForwardRowSearch(merged(toSubtract));
+        private final ForwardRowSearch affected = new ForwardRowSearch(merged(expired));
         private final StreamRowProbe before = new StreamRowProbe(earlier);
 
-        Pass() throws IOException {}
+        SubtractionPass() throws IOException {}
 
-        /** What is left of a row; null if nothing is. */
-        @Nullable CatalogueRow thin(CatalogueRow row) throws IOException {
-            CatalogueRow less = gone.find(row);
+        /** Returns a row minus its expired events, or null if no events remain. */
+        @Nullable CatalogueRow compact(CatalogueRow row) throws IOException {
+            CatalogueRow delta = deltas.find(row);
             return switch (row.kind()) {
                 case EXPIRED, SEGMENT, SUM -> row;
                 case PARTITION -> {
                     CatalogueRow left = row.copy();
-                    left.setValue(1, row.value(1) - (less == null ? 0 : less.value(1)));
+                    left.setValue(1, row.value(1) - (delta == null ? 0 : delta.value(1)));
                     left.setValue(
-                            2, row.value(2) + moreStreams.getOrDefault(row.partitionId(), 0L));
+                            2,
+                            row.value(2) + streamCountChanges.getOrDefault(row.partitionId(), 0L));
                     yield left;
                 }
                 case NAME, DAY -> {
                     CatalogueRow left = row.copy();
-                    left.setValue(0, row.value(0) - (less == null ? 0 : less.value(0)));
+                    left.setValue(0, row.value(0) - (delta == null ? 0 : delta.value(0)));
                     yield left.value(0) > 0 ? left : null;
                 }
-                case STREAM -> thinStream(row, row.events() - (less == null ? 0 : less.events()));
+                case STREAM ->
+                        compactStream(row, row.events() - (delta == null ? 0 : delta.events()));
             };
         }
 
-        private @Nullable CatalogueRow thinStream(CatalogueRow row, long events) throws IOException {
+        private @Nullable CatalogueRow compactStream(CatalogueRow row, long events)
+                throws IOException {
             if (events <= 0) return null;
-            if (concerned.find(row) == null) return row;
+            if (affected.find(row) == null) return row;
             CatalogueRow left = row.copy();
-            left.setWeight(events, row.begins() || !before.have(row));
+            left.setWeight(events, row.begins() || !before.contains(row));
             return left;
         }
     }
 
-    /** Finds rows of a cursor by ascending keys. */
-    private static final class Search {
+    /** Looks up the rows of a cursor in ascending key order. */
+    private static final class ForwardRowSearch {
         private final RowCursor rows;
         private @Nullable CatalogueRow row;
 
-        Search(RowCursor rows) throws IOException {
+        ForwardRowSearch(RowCursor rows) throws IOException {
             this.rows = rows;
             this.row = rows.next();
         }

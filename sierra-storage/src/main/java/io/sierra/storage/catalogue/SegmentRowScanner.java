@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the rows of a segment, or of a part of it, from its frames. */
+/** Scans the frames of a segment or part, and builds their catalogue rows. */
 final class SegmentRowScanner {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentRowScanner.class);
 
@@ -22,21 +22,14 @@ final class SegmentRowScanner {
 
     private final EventRowAggregator rows = new EventRowAggregator();
 
-    /**
-     * No rows yet.
-     *
-     * @param cancelled asked now and then
-     */
     SegmentRowScanner(int segment, BooleanSupplier cancelled) {
         this.segment = segment;
         this.cancelled = cancelled;
     }
 
     /**
-     * Reads frames of the segment, and returns the rows. Damaged frames are left out: their events
-     * cannot be read until a repair, which has the rows made again.
-     *
-     * @param locations of the frames with confirmed events, ascending
+     * Builds the rows of the committed frames at the given ascending locations. Corrupt frames are
+     * skipped: their events are unreadable until a repair, which also rebuilds the catalogue.
      */
     EventRowAggregator read(long[] locations, FrameCursor cursor) throws IOException {
         forEachFrame(
@@ -61,15 +54,15 @@ final class SegmentRowScanner {
         return rows;
     }
 
-    /** Does the same for the events that these orders are about to take away. */
-    EventRowAggregator readExpiring(long[] locations, FrameCursor cursor, Erasures orders)
+    /** Builds the rows of only those events that the tombstones are about to expire. */
+    EventRowAggregator readExpiring(long[] locations, FrameCursor cursor, Erasures tombstones)
             throws IOException {
         forEachFrame(
                 locations,
                 cursor,
                 frame -> {
                     while (frame.nextEvent()) {
-                        if (!frame.isExpired() && orders.expire(frame)) {
+                        if (!frame.isExpired() && tombstones.expire(frame)) {
                             rows.add(cursor);
                             rows.addExpired(
                                     segment, frame.partitionId(), 1, frame.partitionSequence() + 1);
@@ -79,7 +72,7 @@ final class SegmentRowScanner {
         return rows;
     }
 
-    /** Number of the expired events in these frames. */
+    /** Returns the number of events already removed from the given frames. */
     long countExpired(long[] locations, FrameCursor cursor) throws IOException {
         long[] count = {0};
         forEachFrame(

@@ -3,17 +3,17 @@ package io.sierra.storage.catalogue;
 import java.io.IOException;
 import java.util.List;
 
-/** Tells, for streams in ascending order, whether some files have a row of them. */
+/** Tests whether any of a set of files has a row for a stream. Probe in ascending key order. */
 final class StreamRowProbe {
-    private final List<CatalogueFile.Finder> finders;
+    private final List<CatalogueFile.RowFinder> finders;
 
-    /** Looks into these files, which are oldest first. */
+    /** Creates a probe over the given files, oldest first. */
     StreamRowProbe(List<CatalogueFile> files) {
-        finders = files.reversed().stream().map(file -> file.new Finder()).toList();
+        finders = files.reversed().stream().map(file -> file.new RowFinder()).toList();
     }
 
-    boolean have(CatalogueRow stream) throws IOException {
-        for (CatalogueFile.Finder finder : finders) {
+    boolean contains(CatalogueRow stream) throws IOException {
+        for (CatalogueFile.RowFinder finder : finders) {
             if (finder.find(stream) != null) return true;
         }
         return false;

@@ -8,17 +8,17 @@ import java.util.function.Consumer;
 import org.agrona.collections.IntArrayList;
 
 /**
- * Gathers a row of its stream for each event, as bytes, and sorts them. Names mostly begin alike
- * and soon differ, so a few bytes of each at a time are sorted as numbers.
+ * Buffers one encoded stream row per event, and sorts the rows by name. Names tend to differ soon
+ * after a common prefix, so they are radix-sorted a few bytes at a time, packed into longs.
  */
 final class StreamRowSorter {
-    /** Bits of a sort key that tell the row; the others are bytes of its name, and their number. */
+    /** Low bits of a sort key, which hold the row index. The rest holds name bytes and a length. */
     private static final int INDEX_BITS = 21;
 
     private static final int KEY_BYTES = 5;
     private static final int LENGTH_BITS = 3;
 
-    /** Most rows that can be sorted. */
+    /** Maximum number of rows that can be sorted at once. */
     static final int MAX_ROWS = 1 << INDEX_BITS;
 
     private ByteBuffer rows = ByteBuffer.allocate(0);
@@ -26,7 +26,10 @@ final class StreamRowSorter {
 
     void add(EventView event) {
         int nameLength = event.streamIdLengthBytes();
-        makeRoom(CatalogueRow.HEAD_BYTES + nameLength + (1 + RowKind.STREAM.valueCount()) * Long.BYTES);
+        ensureCapacity(
+                CatalogueRow.HEAD_BYTES
+                        + nameLength
+                        + (1 + RowKind.STREAM.valueCount()) * Long.BYTES);
         offsets.addInt(rows.position());
         rows.put((byte) RowKind.STREAM.code()).put((byte) nameLength);
         event.copyStreamId(rows.array(), rows.position());
@@ -37,7 +40,7 @@ final class StreamRowSorter {
         rows.putLong(CatalogueRow.weightOf(event.streamVersion()));
     }
 
-    private void makeRoom(int lengthBytes) {
+    private void ensureCapacity(int lengthBytes) {
         if (rows.remaining() >= lengthBytes) return;
         int capacity = 2 * rows.capacity() + lengthBytes;
         rows = ByteBuffer.allocate(capacity).order(ByteOrder.LITTLE_ENDIAN).put(rows.flip());
@@ -47,7 +50,7 @@ final class StreamRowSorter {
         return offsets.size();
     }
 
-    /** Gives one row for each stream away, in ascending order, and begins again. */
+    /** Emits one combined row per stream in ascending order, and clears the buffer. */
     void drainTo(Consumer<CatalogueRow> consumer) {
         long[] keys = new long[size()];
         Arrays.setAll(keys, i -> i);
@@ -64,7 +67,7 @@ final class StreamRowSorter {
         offsets.clear();
     }
 
-    /** Sorts rows whose names are equal before a depth; equal ones keep their order. */
+    /** Stably sorts a range of rows whose names are equal in their first {@code depth} bytes. */
     private void sort(long[] keys, int from, int to, int depth) {
         for (int i = from; i < to; i++) keys[i] = keyAt(keys[i], depth);
         Arrays.sort(keys, from, to);
@@ -77,7 +80,7 @@ final class StreamRowSorter {
         }
     }
 
-    /** The key of a row with the bytes of its name from a depth on; after these its partition. */
+    /** Returns a row's sort key for the name bytes at {@code depth}, or past them its partition. */
     private long keyAt(long key, int depth) {
         int offset = offsetOf(key);
         int name = offset + CatalogueRow.HEAD_BYTES;
@@ -92,7 +95,7 @@ final class StreamRowSorter {
             }
             bytes = bytes << LENGTH_BITS | Math.min(left, KEY_BYTES);
         }
-        return (bytes << INDEX_BITS | indexOf(key)) ^ Long.MIN_VALUE; // signed order is unsigned
+        return (bytes << INDEX_BITS | indexOf(key)) ^ Long.MIN_VALUE; // flip for unsigned order
     }
 
     private int nameLength(int offset) {

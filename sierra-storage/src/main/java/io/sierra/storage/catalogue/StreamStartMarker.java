@@ -10,19 +10,21 @@ import java.util.function.Predicate;
 import org.agrona.collections.Int2IntHashMap;
 
 /**
- * Marks where streams begin in a store with expiry. Version 0 does not tell it there: the stream
- * may have lost its first events, or all of an earlier life.
+ * Flags the row in which each stream starts, in a store with expired events. Looking for version 0
+ * is not enough there, because a stream's first events or earlier generations may have expired.
  */
 final class StreamStartMarker {
     private StreamStartMarker() {}
 
     /**
-     * The rows of events that follow those in files.
-     *
-     * @param isKnown tells streams with rows between the files and these
+     * Returns the rows with their start flags set. {@code isKnown} matches the streams that have
+     * in-memory rows between the files and these rows.
      */
-    static RowCursor marked(
-            EventRowAggregator rows, CatalogueFileSet.Held files, Predicate<CatalogueRow> isKnown, BucketReader reader)
+    static RowCursor mark(
+            EventRowAggregator rows,
+            CatalogueFileSet.FileSnapshot files,
+            Predicate<CatalogueRow> isKnown,
+            BucketReader reader)
             throws IOException {
         Map<Integer, Long> ends = files.sequenceEnds();
         StreamRowProbe earlier = new StreamRowProbe(files.files());
@@ -34,15 +36,15 @@ final class StreamStartMarker {
             for (CatalogueRow row = all.next(); row != null; row = all.next(), n++) {
                 if (row.kind() != RowKind.STREAM || row.begins() || isKnown.test(row)) continue;
                 int partitionId = row.partitionId();
-                // Most streams go on from an event that is there, which is quicker to find.
-                boolean goesOn =
+                // Fast path: most streams continue from a stored event, which is cheaper to find.
+                boolean continues =
                         reader.isStoredBefore(
                                 frames,
                                 partitionId,
                                 StreamId.ofUtf8(row.name()),
                                 row.lastVersion() - row.events(),
                                 ends.getOrDefault(partitionId, 0L));
-                if (!goesOn && !earlier.have(row)) {
+                if (!continues && !earlier.contains(row)) {
                     begins.set(n);
                     added.put(partitionId, added.get(partitionId) + 1);
                 }

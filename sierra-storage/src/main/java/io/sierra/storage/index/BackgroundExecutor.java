@@ -1,17 +1,13 @@
 package io.sierra.storage.index;
 
-/** Runs background work of all buckets, in other threads than those that ask for it. */
+/** Runs the background tasks of all buckets, never on the submitting thread. */
 @FunctionalInterface
 public interface BackgroundExecutor {
 
-    /**
-     * Runs a task once, later. After the executor was closed the task is dropped.
-     *
-     * @param delayMillis at least this long from now; 0 for as soon as possible
-     */
+    /** Runs a task once, after at least {@code delayMillis}. A closed executor drops the task. */
     void schedule(Runnable task, long delayMillis);
 
-    /** Whether other work that is due waits for the task that runs now. */
+    /** Returns true if another task is due and is queued behind the running task. */
     default boolean isWaitedFor() {
         return false;
     }

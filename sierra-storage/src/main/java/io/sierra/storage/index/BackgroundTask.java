@@ -11,13 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Work of one bucket on a shared executor, one piece at a time so that other buckets have their
- * turn. A failure is logged once and the work tried again, after longer and longer waits.
+ * Background work of one bucket, run in steps on a shared executor so that buckets take turns. A
+ * failure is logged once, and the step is retried with exponential backoff.
  */
 public final class BackgroundTask implements AutoCloseable {
-    /** One piece of work. */
+    /** One step of a background task. */
     public interface Step {
-        /** Returns whether there may be more to do. */
+        /** Runs the step; returns true if more work may remain. */
         boolean run() throws IOException;
     }
 
@@ -33,12 +33,7 @@ public final class BackgroundTask implements AutoCloseable {
     @Published private volatile @Nullable String lastError;
     @Published private volatile boolean closed;
 
-    /**
-     * Creates a task that is not requested yet.
-     *
-     * @param name for messages
-     * @param options say how long to wait after failures
-     */
+    /** Creates an idle task; {@code name} is for messages, {@code options} set the backoff. */
     public BackgroundTask(
             String name, BackgroundExecutor executor, IndexOptions options, Step step) {
         this.name = name;
@@ -48,35 +43,32 @@ public final class BackgroundTask implements AutoCloseable {
         this.retryMillis = options.firstRetryMillis();
     }
 
-    /**
-     * Requests a run soon, or at the end of a wait that has begun: after a failure, or of {@link
-     * #requestAfter}.
-     */
+    /** Schedules the task to run now, unless a retry or a delayed run is already scheduled. */
     public void request() {
         schedule(0);
     }
 
-    /** Requests a run after this delay, or earlier if that was requested already. */
+    /** Schedules the task to run after a delay, unless a run is already scheduled. */
     public void requestAfter(long delayMillis) {
         schedule(delayMillis);
     }
 
-    /** Last failure, null once the work has succeeded. */
+    /** Returns the message of the last failure, or null if the last step succeeded. */
     public @Nullable String lastError() {
         return lastError;
     }
 
-    /** Whether the task is to end. */
+    /** Returns true once the task has been stopped or closed. */
     public boolean isClosed() {
         return closed;
     }
 
-    /** Starts no more work; the result of the current piece does not matter. */
+    /** Prevents further steps, without waiting for the running step, whose result is ignored. */
     public void stop() {
         closed = true;
     }
 
-    /** Starts no more work, and waits for the current piece. */
+    /** Prevents further steps, and waits for the running step to finish. */
     @Override
     public void close() {
         stop();
@@ -88,7 +80,7 @@ public final class BackgroundTask implements AutoCloseable {
         }
     }
 
-    /** Does all remaining work in this thread, up to the first failure, and starts no more. */
+    /** Closes the task and runs its remaining steps on this thread, up to the first failure. */
     void finish() {
         if (closed) return;
         close();
@@ -123,7 +115,9 @@ public final class BackgroundTask implements AutoCloseable {
             if (more) schedule(0);
         } catch (IOException e) {
             if (!closed) onFailure(e);
-        } catch (RuntimeException | Error e) { // an Error too: a lack of memory may pass
+        } catch (RuntimeException
+                | Error e) { // Errors are retried too, because an OutOfMemoryError may be
+            // transient.
             log.error("{} failed unexpectedly", name, e);
             if (!closed) onFailure(e);
         }

@@ -3,14 +3,13 @@ package io.sierra.storage.index;
 import java.nio.ByteBuffer;
 
 /**
- * One line of the filter in front of an index's entries: a part of a blocked bloom filter, and the
- * number of its first entry. It is one cache line long. docs/internals/index-format.md#bloom-filter
- * tells which bits a key has.
+ * One cache line of an index file's blocked Bloom filter, which also stores the index of the line's
+ * first entry. See docs/internals/index-format.md#bloom-filter for the bit layout.
  *
- * <p>A key has one line, chosen by its hash's upper bits so that keys in ascending order have lines
- * in ascending order: a filter of any length is written front to back without holding it in memory,
- * and a key that passes is searched for among the {@value #KEYS_PER_LINE} or so entries of its
- * line. At 16 bits of filter per key about one absent key in a thousand passes.
+ * <p>The upper bits of a key's hash select its line, so sorted keys fill the lines in order. The
+ * filter can therefore be written sequentially without buffering, and a key that passes is searched
+ * for only among the roughly {@value #KEYS_PER_LINE} entries of its line. At 16 bits per key, the
+ * false positive rate is about 0.1%.
  */
 final class BloomFilterLine {
     static final int LENGTH = 64;
@@ -26,23 +25,19 @@ final class BloomFilterLine {
 
     private final long[] bits = new long[LONGS];
 
-    /** Lines for a number of keys, at least 1. */
+    /** Returns the number of filter lines, at least 1, needed for a number of keys. */
     static long countFor(long keys) {
         return Math.max(1, Math.ceilDiv(keys, KEYS_PER_LINE));
     }
 
-    /** Number of a key's line. */
+    /** Returns the number of the filter line that a hash belongs to. */
     static long number(long hash, long lineCount) {
         return Math.unsignedMultiplyHigh(hash, lineCount);
     }
 
-    /**
-     * Number of a key among its line's entries, from 0 on, if they are spread evenly.
-     *
-     * @param entries number of them in the line
-     */
+    /** Interpolates a key's index among the {@code entries} entries of its filter line. */
     static long expectedEntry(long hash, long lineCount, long entries) {
-        long partOfLine = hash * lineCount; // in 2^-64
+        long partOfLine = hash * lineCount; // fraction of the line, in units of 2^-64
         return Math.unsignedMultiplyHigh(partOfLine, entries);
     }
 
@@ -54,7 +49,7 @@ final class BloomFilterLine {
         }
     }
 
-    /** Puts the line at the position of a little-endian buffer and clears it. */
+    /** Writes this line to a little-endian buffer, and clears the line. */
     void drainTo(ByteBuffer buffer, long firstEntry) {
         for (int i = 0; i < LONGS; i++) {
             buffer.putLong(bits[i]);
@@ -63,12 +58,12 @@ final class BloomFilterLine {
         buffer.putLong(firstEntry);
     }
 
-    /** Number of the first entry of the line at a {@link IndexFile#position}, or a later one. */
+    /** Returns the index of the first entry that belongs to this filter line or a later line. */
     static long firstEntry(IndexFile file, long linePosition) {
         return file.longAt(linePosition + FIRST_ENTRY_OFFSET);
     }
 
-    /** Whether a key may be among those of the line at a {@link IndexFile#position}. */
+    /** Returns true if the line at an {@link IndexFile#position} has all bits of a hash set. */
     static boolean mayContain(IndexFile file, long linePosition, long hash) {
         long numbers = bitNumbers(hash);
         for (int i = 0; i < BITS_PER_KEY; i++, numbers >>>= BIT_NUMBER_BITS) {
@@ -79,7 +74,7 @@ final class BloomFilterLine {
         return true;
     }
 
-    /** The first of a key's bits in the line at a {@link IndexFile#position}, 0 or 1. */
+    /** Returns the value, 0 or 1, of the first bit that {@link #mayContain} would test. */
     static long firstBit(IndexFile file, long linePosition, long hash) {
         int number = bitNumber(bitNumbers(hash));
         long word = file.longAt(linePosition + (long) number / Long.SIZE * Long.BYTES);

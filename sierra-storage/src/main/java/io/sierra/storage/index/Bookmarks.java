@@ -18,12 +18,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files that tell where the {@link Part}s of a segment end. Each is written after the index
- * files of its part, which are worth nothing without it. Its checksum covers the header of the
- * segment, so it does not outlive a repair that has given events up.
+ * Reads and writes the bookmark files, which record where each {@link Part} of a segment ends. A
+ * bookmark is written after its part's index files, and makes them valid. Its checksum covers the
+ * segment header, so a repair that discards events invalidates the bookmark.
  */
 public final class Bookmarks {
-    /** Name of the one that ends the last part. */
+    /** File name of the bookmark that ends the last part of a segment. */
     static final String END = "end.bidx";
 
     private static final String SUFFIX = ".bidx";
@@ -31,13 +31,12 @@ public final class Bookmarks {
     private final Device device;
     private final String directory;
 
-    /** The bookmarks of a segment. */
     public Bookmarks(Device device, String bucketDirectory, int segment) {
         this.device = device;
         this.directory = IndexPaths.directory(bucketDirectory, segment, segment);
     }
 
-    /** Offset up to which an open segment is known to have had durable frames; 0 if to none. */
+    /** Returns the offset up to which the bookmarks prove the open segment durable, or 0. */
     public long provenEnd() throws IOException {
         return parts().stream()
                 .map(Part::to)
@@ -47,12 +46,12 @@ public final class Bookmarks {
                 .orElse(0);
     }
 
-    /** Whether the segment has files of parts, finished or not. */
+    /** Returns true if the segment has any part files, complete or not. */
     public boolean hasParts() throws IOException {
-        return device.list(directory).stream().anyMatch(Bookmarks::isOfPart);
+        return device.list(directory).stream().anyMatch(Bookmarks::isPartFile);
     }
 
-    /** The parts from the first on, up to one whose bookmark is missing or bad. */
+    /** Returns the segment's parts in order, up to the first missing or corrupt bookmark. */
     List<Part> parts() throws IOException {
         List<String> names = device.list(directory);
         List<Part> parts = new ArrayList<>();
@@ -69,7 +68,7 @@ public final class Bookmarks {
         return parts;
     }
 
-    /** Makes the bookmark of a part durable, whose index files are. */
+    /** Durably writes the bookmark of a part. The part's index files must already be durable. */
     void write(Part part, long endOffset) throws IOException {
         Bookmark to = part.to();
         byte[] body = (to == null ? Bookmark.at(endOffset) : to).encode();
@@ -80,24 +79,23 @@ public final class Bookmarks {
         AtomicFile.write(device, directory + "/" + name, file.array());
     }
 
-    /** Deletes the bookmarks from a part on, whose files are about to be those of other events. */
+    /** Deletes the bookmarks from part {@code number} on, before their files are overwritten. */
     void deleteFrom(int number) throws IOException {
         List<String> earlier = IntStream.range(0, number).mapToObj(Bookmarks::nameOf).toList();
         delete(name -> name.endsWith(SUFFIX) && !earlier.contains(name));
     }
 
-    /** Deletes all files of parts. */
     void deleteParts() throws IOException {
-        delete(Bookmarks::isOfPart);
+        delete(Bookmarks::isPartFile);
     }
 
-    private void delete(Predicate<String> isWanted) throws IOException {
-        List<String> names = device.list(directory).stream().filter(isWanted).toList();
+    private void delete(Predicate<String> shouldDelete) throws IOException {
+        List<String> names = device.list(directory).stream().filter(shouldDelete).toList();
         for (String name : names) device.delete(directory + "/" + name);
         if (!names.isEmpty()) device.syncDirectory(directory);
     }
 
-    private static boolean isOfPart(String name) {
+    private static boolean isPartFile(String name) {
         return name.startsWith(IndexPaths.PART_PREFIX) || name.startsWith(END);
     }
 
@@ -105,7 +103,7 @@ public final class Bookmarks {
         return IndexPaths.partName(number) + SUFFIX;
     }
 
-    /** Null if it is bad, unreadable or gone: the frames tell the same. */
+    /** Returns null if the bookmark is corrupt, unreadable or missing; a scan can replace it. */
     private @Nullable Bookmark read(String name, int number) {
         try {
             byte[] file = AtomicFile.read(device, directory + "/" + name);
@@ -119,17 +117,17 @@ public final class Bookmarks {
     }
 
     private int checksum(int number, byte[] body) throws IOException {
-        ByteBuffer place =
+        ByteBuffer prefix =
                 ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES + Integer.BYTES)
                         .order(ByteOrder.LITTLE_ENDIAN);
         String dataFile = directory + "/data.evts";
         if (device.exists(dataFile)) {
             try (DeviceFile data = device.openForReading(dataFile)) {
-                var _ = data.read(place.slice(0, SegmentHeader.LENGTH_BYTES), 0);
+                var _ = data.read(prefix.slice(0, SegmentHeader.LENGTH_BYTES), 0);
             }
         }
         CRC32C crc = new CRC32C();
-        crc.update(place.putInt(SegmentHeader.LENGTH_BYTES, number));
+        crc.update(prefix.putInt(SegmentHeader.LENGTH_BYTES, number));
         crc.update(body);
         return (int) crc.getValue();
     }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
-/** Replay of a segment that reports its progress and can be cancelled. */
+/** A replay of a segment's events that reports progress and can be cancelled. */
 final class CancellableReplay {
     private final LongConsumer readBytes;
     private final BooleanSupplier cancelled;
@@ -25,11 +25,9 @@ final class CancellableReplay {
     }
 
     /**
-     * Shows the events of a part of a segment to {@code sink}.
+     * Replays a part's events into {@code sink}, and returns the offset at which its frames end.
      *
-     * @param readBytes takes the number of bytes read since its last call
-     * @return end of the part's frames
-     * @throws IOException if it cannot be read, or was cancelled
+     * @throws IOException if the segment cannot be read, or the replay was cancelled
      */
     static long run(
             SegmentEvents frames,
@@ -39,33 +37,34 @@ final class CancellableReplay {
             LongConsumer readBytes,
             BooleanSupplier cancelled)
             throws IOException {
-        CancellableReplay watched = new CancellableReplay(part.startOffset(), readBytes, cancelled);
+        CancellableReplay progress =
+                new CancellableReplay(part.startOffset(), readBytes, cancelled);
         try {
-            watched.requireGoingOn();
-            EventSink watching =
+            progress.throwIfCancelled();
+            EventSink reportingSink =
                     item -> {
-                        watched.requireGoingOn();
-                        watched.readTo(item.frameFileOffset());
+                        progress.throwIfCancelled();
+                        progress.reportProgress(item.frameFileOffset());
                         sink.accept(item);
                     };
             long length =
                     part.isWhole()
-                            ? frames.replay(segment, watching)
-                            : frames.replay(segment, part, watching);
-            watched.readTo(length);
+                            ? frames.replay(segment, reportingSink)
+                            : frames.replay(segment, part, reportingSink);
+            progress.reportProgress(length);
             return length;
         } catch (CancelledException e) {
             throw new IOException("segment " + segment + " was not read to its end", e);
         }
     }
 
-    private void requireGoingOn() {
+    private void throwIfCancelled() {
         if (cancelled.getAsBoolean()) {
             throw new CancelledException();
         }
     }
 
-    private void readTo(long end) {
+    private void reportProgress(long end) {
         if (end > readEnd) {
             readBytes.accept(end - readEnd);
             readEnd = end;

@@ -4,41 +4,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tables that may have a key, by their filters, in order. The first one is asked alone, since it
- * has most of what is asked for. Of each later one a first bit is read without a branch, so that
- * the processor waits for all of these lines together; only the few tables that are left are asked
- * for the other bits.
+ * Iterates, newest first, over the index tables whose Bloom filters may contain a key.
+ *
+ * <p>The first table is probed alone, because it answers most lookups. For later tables, one filter
+ * bit each is read without branching, so that the cache misses overlap. Only the few tables that
+ * pass get the full filter test.
  */
 final class CandidateTables {
-    private static final int AT_ONCE = 16;
+    private static final int BATCH_SIZE = 16;
 
     private final List<IndexTable> tables;
     private final IndexKind kind;
     private final long hash;
     private final @Nullable LookupCost cost;
 
-    /** Exclusive end of the tables that have been looked at. */
+    /** Exclusive end of the tables whose first filter bit has been read. */
     private int end;
 
-    /** First table of the group that was looked at last. */
-    private int first;
+    /** Index of the first table in the current batch. */
+    private int batchStart;
 
-    /** Bits of the tables in that group still to be asked; the lowest is {@link #first}. */
-    private long left;
+    /** Bit mask of the batch's unvisited candidates; bit 0 stands for {@link #batchStart}. */
+    private long remaining;
 
     private int current;
 
-    /** Exclusive end of the tables whose filters have been asked for all bits. */
-    private int askedEnd;
+    /** Exclusive end of the tables that have already had the full filter test. */
+    private int testedEnd;
 
-    /** Number of the first table that is asked. */
+    /** Index of the first table to probe; newer tables are known not to contain the key. */
     private final int from;
 
-    /**
-     * Begins before the first one.
-     *
-     * @param from number of the newest tables that are known not to have the key
-     */
     CandidateTables(
             List<IndexTable> tables,
             int from,
@@ -46,7 +42,7 @@ final class CandidateTables {
             long hash,
             @Nullable LookupCost cost) {
         this.from = from;
-        this.first = from;
+        this.batchStart = from;
         this.end = from;
         this.tables = tables;
         this.kind = kind;
@@ -55,24 +51,24 @@ final class CandidateTables {
     }
 
     /**
-     * Begins after tables that have been asked: the first ones, {@value Long#SIZE} at most.
+     * Resumes after a prefetch that has tested up to {@value Long#SIZE} tables.
      *
-     * @param asked exclusive end of these tables
-     * @param candidates those whose bit is 1 may have it; the lowest bit is of the first table
+     * @param tested exclusive end of the tested tables
+     * @param candidates bit mask of the tables that passed; bit 0 stands for the first table
      */
-    void startWith(int asked, long candidates) {
-        left = candidates;
-        end = asked;
-        askedEnd = asked;
+    void startWith(int tested, long candidates) {
+        remaining = candidates;
+        end = tested;
+        testedEnd = tested;
     }
 
-    /** Moves to the next one, the first one at the first call; false at the end. */
+    /** Advances to the next candidate table; returns false if there is none. */
     boolean next() throws CorruptIndexException {
         while (true) {
-            if (left == 0 && !lookAtMore()) return false;
-            current = first + Long.numberOfTrailingZeros(left);
-            left &= left - 1;
-            if (current < askedEnd || table().file(kind).mayContain(hash)) {
+            if (remaining == 0 && !probeNextBatch()) return false;
+            current = batchStart + Long.numberOfTrailingZeros(remaining);
+            remaining &= remaining - 1;
+            if (current < testedEnd || table().file(kind).mayContain(hash)) {
                 if (cost != null) cost.countSearch();
                 return true;
             }
@@ -83,15 +79,18 @@ final class CandidateTables {
         return tables.get(current);
     }
 
-    private boolean lookAtMore() throws CorruptIndexException {
-        while (left == 0 && end < tables.size()) {
-            first = end;
-            end = first == from ? first + 1 : Math.min(first + AT_ONCE, tables.size());
-            if (cost != null) cost.countProbes(end - first);
-            for (int i = first; i < end; i++) {
-                left |= tables.get(i).file(kind).filterBit(hash) << (i - first);
+    private boolean probeNextBatch() throws CorruptIndexException {
+        while (remaining == 0 && end < tables.size()) {
+            batchStart = end;
+            end =
+                    batchStart == from
+                            ? batchStart + 1
+                            : Math.min(batchStart + BATCH_SIZE, tables.size());
+            if (cost != null) cost.countProbes(end - batchStart);
+            for (int i = batchStart; i < end; i++) {
+                remaining |= tables.get(i).file(kind).filterBit(hash) << (i - batchStart);
             }
         }
-        return left != 0;
+        return remaining != 0;
     }
 }

@@ -5,13 +5,13 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.Objects;
 
-/** A run whose files are whole and in order, mapped for as long as a check needs them. */
+/** A merged index whose files passed validation, kept mapped for the duration of a check. */
 public final class CheckedRun {
     private final SegmentRange segments;
     private final Map<IndexKind, IndexFile> files;
     private final SegmentDigests digests;
 
-    /** Segments that it stands for among the {@link Sources}. */
+    /** The segments whose entries {@link Sources} reads from this run. */
     private final BitSet used = new BitSet();
 
     CheckedRun(SegmentRange segments, Map<IndexKind, IndexFile> files) throws IOException {
@@ -24,12 +24,12 @@ public final class CheckedRun {
         return segments;
     }
 
-    /** Whether it has the entries of a segment whose frames give this digest. */
+    /** Returns true if the run's entries for a segment match the digest of its frames. */
     public boolean has(int segment, long digest) {
         return digests.of(segment) == digest;
     }
 
-    /** Lets the entries of a segment count among the {@link Sources}. */
+    /** Includes this run's entries for a segment in the {@link Sources}. */
     public void use(int segment) {
         used.set(segment - segments.first());
     }
@@ -42,12 +42,13 @@ public final class CheckedRun {
         return Objects.requireNonNull(files.get(kind));
     }
 
-    /** The event entries of the segments that are used. */
+    /** Returns a cursor over the event entries of the segments selected by {@link #use}. */
     EventCursor events() {
-        return new FilteredEventCursor(new EventIndexFile(file(IndexKind.EVENT)).cursor(), this::isUsed);
+        return new FilteredEventCursor(
+                new EventIndexFile(file(IndexKind.EVENT)).cursor(), this::isUsed);
     }
 
-    /** The series entries of the segments that are used. */
+    /** Returns a cursor over the series entries of the segments selected by {@link #use}. */
     SeriesCursor series(IndexKind kind) {
         return new FilteredSeriesCursor(new SeriesIndexFile(file(kind)).cursor(), this::isUsed);
     }

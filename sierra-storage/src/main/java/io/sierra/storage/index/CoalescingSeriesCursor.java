@@ -4,13 +4,13 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * The series entries of a segment's parts, with one entry for numbers that follow each other: as if
- * the segment had been indexed in one piece.
+ * A cursor that coalesces adjacent entries of the same series from a segment's parts, producing the
+ * entries that indexing the whole segment would give.
  */
 final class CoalescingSeriesCursor implements SeriesCursor {
     private final SeriesCursor parts;
 
-    /** Whether {@link #parts} stands at an entry that is not taken yet. */
+    /** True if {@link #parts} is positioned at an entry that has not been consumed yet. */
     private boolean hasMore;
 
     private long keyHigh;
@@ -21,13 +21,13 @@ final class CoalescingSeriesCursor implements SeriesCursor {
     private int count;
     private int[] units = new int[1];
 
-    /** Joins the entries of a cursor that is before its first one. */
+    /** Wraps a cursor that is positioned before its first entry. */
     CoalescingSeriesCursor(SeriesCursor parts) throws IOException {
         this.parts = parts;
         this.hasMore = parts.next();
     }
 
-    /** Number of entries that are left when those of this cursor are joined. */
+    /** Consumes a cursor and returns the number of entries that remain after coalescing. */
     static long count(SeriesCursor parts) throws IOException {
         long entries = 0;
         long keyHigh = 0;
@@ -56,7 +56,7 @@ final class CoalescingSeriesCursor implements SeriesCursor {
         hasDefaultPartitionKey = true;
         count = 0;
         do {
-            take();
+            appendCurrentEntry();
         } while (hasMore
                 && parts.keyHigh() == keyHigh
                 && parts.keyLow() == keyLow
@@ -64,7 +64,7 @@ final class CoalescingSeriesCursor implements SeriesCursor {
         return true;
     }
 
-    private void take() throws IOException {
+    private void appendCurrentEntry() throws IOException {
         int more = parts.count();
         if (count + more > units.length) {
             units = Arrays.copyOf(units, Math.max(count + more, 2 * units.length));

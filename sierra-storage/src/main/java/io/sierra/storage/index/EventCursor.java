@@ -2,13 +2,13 @@ package io.sierra.storage.index;
 
 import java.io.IOException;
 
-/** Event entries in ascending order of hash (unsigned), then location. */
+/** A cursor over event index entries, sorted by unsigned hash, then by location. */
 interface EventCursor {
-    /** Moves to the next entry, the first one at the first call; false at the end. */
+    /** Advances to the next entry; returns false at the end. */
     boolean next() throws IOException;
 
     long hash();
 
-    /** See {@link FrameLocation}. */
+    /** Returns the {@link FrameLocation} of the current entry. */
     long location();
 }

@@ -3,8 +3,8 @@ package io.sierra.storage.index;
 import java.nio.ByteBuffer;
 
 /**
- * One event in an event index: {@link IndexHash#ofEvent} of its id, and the {@link FrameLocation}
- * of its frame. Sorted by hash (unsigned), then location.
+ * Layout of an event index entry: the {@link IndexHash#ofEvent} hash of the event id, then the
+ * {@link FrameLocation}. Entries are sorted by unsigned hash, then by location.
  */
 final class EventEntry {
     static final int HASH_OFFSET = 0;

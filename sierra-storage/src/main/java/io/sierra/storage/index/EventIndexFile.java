@@ -1,6 +1,6 @@
 package io.sierra.storage.index;
 
-/** The event index of a segment or a run: event hash to locations. */
+/** Reads the event index of a segment or run, which maps event id hashes to locations. */
 final class EventIndexFile {
     private static final int KEY_WORDS = 2;
 
@@ -20,12 +20,7 @@ final class EventIndexFile {
         return search;
     }
 
-    /**
-     * Newest location with a hash, below a bound.
-     *
-     * @param locationEnd exclusive
-     * @return {@link FrameLocation#NONE} if there is none
-     */
+    /** Returns the hash's newest location below a bound, or {@link FrameLocation#NONE}. */
     long newestBelow(long hash, long locationEnd) throws CorruptIndexException {
         long entry = search.floor(hash, locationEnd - 1, 0);
         if (entry < 0) return FrameLocation.NONE;
@@ -37,12 +32,10 @@ final class EventIndexFile {
         return new FileCursor();
     }
 
-    /** A cursor for copying, see {@link IndexFile#unverified}. */
+    /** Returns a cursor that re-verifies each block; see {@link IndexFile#unverified}. */
     EventCursor copyingCursor() {
         return new EventIndexFile(file.unverified()).cursor();
     }
-
-    // Fields of the entry at a position of the file:
 
     private long hash(long at) {
         return file.longAt(at + EventEntry.HASH_OFFSET);

@@ -4,26 +4,26 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.segment.LostEntries;
 import java.util.List;
 
-/** Consumer of a segment's confirmed and permanently lost events, in the order of their frames. */
+/** Receives a segment's committed events and permanent losses, in frame order. */
 @FunctionalInterface
 public interface EventSink {
     /**
-     * Takes the next item. Sequences of a partition and versions of a stream come without a gap,
-     * except after a {@link Loss}.
+     * Receives the next item. Partition sequences and stream versions are consecutive, except after
+     * a {@link Loss}.
      */
     void accept(Item item);
 
     /** An event, a range of lost or expired events, or a tombstone. */
     sealed interface Item {
-        /** Offset in bytes of its frame; a multiple of 8. */
+        /** Returns the byte offset of the item's frame, a multiple of 8. */
         long frameFileOffset();
     }
 
     /**
-     * Event as the indexes know it.
+     * The indexed fields of an event.
      *
-     * @param streamKeyHigh upper half of the key of a stream in its partition; keys must be
-     *     uniformly distributed
+     * @param streamKeyHigh upper half of the stream's index key, which must be uniformly
+     *     distributed
      * @param hasDefaultPartitionKey whether the event's partition key is {@link
      *     StreamId#defaultPartitionKey}; the same for all events of a stream
      */
@@ -40,11 +40,11 @@ public interface EventSink {
             implements Item {}
 
     /**
-     * Place of lost events, or expired ones, which a frame marks. The partition's next event has
-     * the sequence {@code endSequence}; its streams may continue after a gap.
+     * A range of lost or expired events, recorded by a marker frame. The partition resumes at
+     * {@code endSequence}, and its streams may resume after a gap.
      *
-     * @param endSequence exclusive, more than the first one unless no event is lost
-     * @param versions that are known to be lost; there may be more
+     * @param endSequence exclusive; equals {@code firstSequence} if the range is empty
+     * @param versions the stream versions known to be in the range; may be incomplete
      */
     record Loss(
             int partitionId,
@@ -55,16 +55,16 @@ public interface EventSink {
             implements Item {}
 
     /**
-     * Order that ends the life of a stream; it follows as an {@link Event}, too.
+     * A tombstone that ends a stream generation. It is also passed as an {@link Event}.
      *
-     * @param keyHigh upper half of the key of the stream's lives
-     * @param number of the order in its partition
+     * @param keyHigh upper half of the index key under which the stream's generations are listed
+     * @param number position of the tombstone in its partition's {@code $erased} stream
      */
     record LifeEnd(long keyHigh, long keyLow, long number, long frameFileOffset) implements Item {}
 
     /**
-     * A trim, listed for its stream or prefix; it follows as an {@link Event}, too. Indexes that
-     * 0.2.0 built lack these items.
+     * A trim tombstone, indexed under its stream or prefix and also passed as an {@link Event}.
+     * Indexes built by release 0.2.0 lack these items.
      *
      * @param number version of the tombstone in {@code $erased}
      */

@@ -3,23 +3,23 @@ package io.sierra.storage.index;
 import java.io.IOException;
 import java.util.function.IntPredicate;
 
-/** The event entries of some of a run's segments. */
-record FilteredEventCursor(EventCursor all, IntPredicate segments) implements EventCursor {
+/** A cursor that returns only the event entries of selected segments. */
+record FilteredEventCursor(EventCursor delegate, IntPredicate segments) implements EventCursor {
     @Override
     public boolean next() throws IOException {
-        while (all.next()) {
-            if (segments.test(FrameLocation.segmentNumber(all.location()))) return true;
+        while (delegate.next()) {
+            if (segments.test(FrameLocation.segmentNumber(delegate.location()))) return true;
         }
         return false;
     }
 
     @Override
     public long hash() {
-        return all.hash();
+        return delegate.hash();
     }
 
     @Override
     public long location() {
-        return all.location();
+        return delegate.location();
     }
 }

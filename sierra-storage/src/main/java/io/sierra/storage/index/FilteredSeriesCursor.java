@@ -3,48 +3,48 @@ package io.sierra.storage.index;
 import java.io.IOException;
 import java.util.function.IntPredicate;
 
-/** The series entries of some of a run's segments. */
-record FilteredSeriesCursor(SeriesCursor all, IntPredicate segments) implements SeriesCursor {
+/** A cursor that returns only the stream or partition entries of selected segments. */
+record FilteredSeriesCursor(SeriesCursor delegate, IntPredicate segments) implements SeriesCursor {
     @Override
     public boolean next() throws IOException {
-        while (all.next()) {
-            if (segments.test(all.segmentNumber())) return true;
+        while (delegate.next()) {
+            if (segments.test(delegate.segmentNumber())) return true;
         }
         return false;
     }
 
     @Override
     public long keyHigh() {
-        return all.keyHigh();
+        return delegate.keyHigh();
     }
 
     @Override
     public long keyLow() {
-        return all.keyLow();
+        return delegate.keyLow();
     }
 
     @Override
     public long firstNumber() {
-        return all.firstNumber();
+        return delegate.firstNumber();
     }
 
     @Override
     public boolean hasDefaultPartitionKey() {
-        return all.hasDefaultPartitionKey();
+        return delegate.hasDefaultPartitionKey();
     }
 
     @Override
     public int count() {
-        return all.count();
+        return delegate.count();
     }
 
     @Override
     public int segmentNumber() {
-        return all.segmentNumber();
+        return delegate.segmentNumber();
     }
 
     @Override
     public int units(int index) throws IOException {
-        return all.units(index);
+        return delegate.units(index);
     }
 }

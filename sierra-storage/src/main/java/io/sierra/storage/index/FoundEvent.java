@@ -1,8 +1,8 @@
 package io.sierra.storage.index;
 
 /**
- * Details of the event that a look-up has found, besides its number. A look-up that finds nothing
- * leaves them unchanged. For one thread.
+ * Output parameter for the details of the event that a lookup found. A lookup that finds nothing
+ * leaves the fields unchanged. Not thread-safe.
  */
 public final class FoundEvent {
     private long location = FrameLocation.NONE;
@@ -11,47 +11,39 @@ public final class FoundEvent {
     private long firstInSegment;
     private long lastInSegment;
 
-    /**
-     * {@link FrameLocation} of its frame, or of the one that marks it as lost; {@link
-     * FrameLocation#NONE} at first.
-     */
+    /** Returns the location of the event's frame or loss marker, or {@link FrameLocation#NONE}. */
     public long location() {
         return location;
     }
 
-    /**
-     * Whether the stream's partition key is {@link
-     * io.sierra.protocol.id.StreamId#defaultPartitionKey}. If not, it is another or not known.
-     */
+    /** Returns true if the stream is known to use its default partition key. */
     public boolean hasDefaultPartitionKey() {
         return hasDefaultPartitionKey;
     }
 
     /**
-     * Whether it is in a sealed segment that has its index: it is then below the current watermark
-     * of its partition, since a segment is sealed when all of it is published.
+     * Returns true if the event is in a flushed index table. Such an event is below its partition's
+     * watermark, because a segment is sealed only when all its events are visible.
      */
     public boolean isSealed() {
         return isSealed;
     }
 
-    /** First number of the range around it that is in the same segment and has no gap. */
+    /** Returns the first number of the gapless range, within one segment, around the event. */
     public long firstInSegment() {
         return firstInSegment;
     }
 
-    /** Last number of that range, inclusive. */
+    /** Returns the last number, inclusive, of the range that {@link #firstInSegment} starts. */
     public long lastInSegment() {
         return lastInSegment;
     }
 
-    /** Notes the range around it that is in the same segment. */
     void setNumbersInSegment(long first, int count) {
         firstInSegment = first;
         lastInSegment = first + count - 1;
     }
 
-    /** Notes the details. */
     public void set(long location, boolean hasDefaultPartitionKey, boolean isSealed) {
         this.location = location;
         this.hasDefaultPartitionKey = hasDefaultPartitionKey;

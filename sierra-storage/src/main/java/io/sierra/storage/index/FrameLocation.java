@@ -1,30 +1,25 @@
 package io.sierra.storage.index;
 
 /**
- * Start of a frame, in one long: segment number in the upper 32 bits, file offset in units of 8
- * bytes in the lower 32. Locations of one bucket sort in the order in which frames were written.
+ * Packs the position of a frame into a long: the segment number in the upper 32 bits, the file
+ * offset in 8-byte units in the lower 32. Within a bucket, locations sort in write order.
  */
 public final class FrameLocation {
-    /** No location. */
+    /** Sentinel for a missing location. */
     public static final long NONE = -1;
 
     /** Frames start at multiples of this many bytes. */
     public static final int ALIGNMENT_BYTES = 8;
 
-    /** Exclusive end of the file offsets that a location can name: 32 GiB. */
+    /** Exclusive upper bound of the file offsets that a location can encode: 32 GiB. */
     public static final long FILE_OFFSET_END = ALIGNMENT_BYTES * (1L << Integer.SIZE);
 
-    /** Exclusive end of the offsets in units. */
+    /** {@link #FILE_OFFSET_END} in 8-byte units. */
     static final long UNITS_END = 1L << Integer.SIZE;
 
     private FrameLocation() {}
 
-    /**
-     * Packs a location.
-     *
-     * @param segmentNumber 0 or more
-     * @param fileOffset in bytes, a multiple of 8, below {@link #FILE_OFFSET_END}
-     */
+    /** Packs a segment number and an 8-byte-aligned offset below {@link #FILE_OFFSET_END}. */
     public static long pack(int segmentNumber, long fileOffset) {
         return ofUnits(segmentNumber, units(fileOffset));
     }
@@ -38,12 +33,12 @@ public final class FrameLocation {
         return (location & 0xFFFF_FFFFL) * ALIGNMENT_BYTES;
     }
 
-    /** A location for people. */
+    /** Formats a location as {@code segment@offset}. */
     public static String describe(long location) {
         return segmentNumber(location) + "@" + fileOffset(location);
     }
 
-    /** A file offset as an unsigned int, in units of {@link #ALIGNMENT_BYTES}. */
+    /** Converts a file offset to an unsigned int in units of {@link #ALIGNMENT_BYTES}. */
     static int units(long fileOffset) {
         if (fileOffset < 0 || fileOffset >= FILE_OFFSET_END || fileOffset % ALIGNMENT_BYTES != 0) {
             throw new IllegalArgumentException("no frame can start at file offset " + fileOffset);

@@ -4,24 +4,20 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.function.IntToLongFunction;
 
-/** Finds the frames of a segment by the partition indexes of its tables. */
+/** Collects the frame locations of a segment from its partition index files. */
 final class FrameLocationCollector {
     private final int segment;
     private final IntToLongFunction firstSequence;
     private long[] locations = {};
     private int count;
 
-    /**
-     * Has found nothing yet.
-     *
-     * @param firstSequence of each partition, by its id; earlier events are left out
-     */
+    /** {@code firstSequence} maps a partition id to the first sequence to include. */
     FrameLocationCollector(int segment, IntToLongFunction firstSequence) {
         this.segment = segment;
         this.firstSequence = firstSequence;
     }
 
-    /** Finds them anew, and returns the number of their events. */
+    /** Collects the locations, replacing earlier results, and returns the number of events. */
     long findIn(IndexSnapshot snapshot) throws IOException {
         count = 0;
         for (IndexTable table : snapshot.tables()) {
@@ -35,8 +31,9 @@ final class FrameLocationCollector {
     }
 
     private void add(SeriesCursor partition) throws IOException {
-        long known = firstSequence.applyAsLong((int) partition.keyLow()) - partition.firstNumber();
-        int first = Math.clamp(known, 0, partition.count());
+        long skipped =
+                firstSequence.applyAsLong((int) partition.keyLow()) - partition.firstNumber();
+        int first = Math.clamp(skipped, 0, partition.count());
         int needed = count + partition.count() - first;
         if (needed > locations.length) {
             locations = Arrays.copyOf(locations, Math.max(needed, count + count / 2));
@@ -46,7 +43,7 @@ final class FrameLocationCollector {
         }
     }
 
-    /** Their {@link FrameLocation}s in ascending order, each once. */
+    /** Returns the collected {@link FrameLocation}s, sorted and without duplicates. */
     long[] locations() {
         Arrays.sort(locations, 0, count);
         int distinct = 0;

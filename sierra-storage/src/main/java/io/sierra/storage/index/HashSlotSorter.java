@@ -2,22 +2,20 @@ package io.sierra.storage.index;
 
 import java.util.Arrays;
 
-/** Sorts the used slots of an open-addressing table whose slots grow with the key. */
+/** Sorts the occupied slots of an open-addressing table whose home slots follow key order. */
 final class HashSlotSorter {
-    /** Order of the entries in two slots. */
-    interface SlotOrder {
+    interface SlotComparator {
         int compare(int slot, int other);
     }
 
     private HashSlotSorter() {}
 
     /**
-     * Slots in use, sorted. Insertion sort, because an entry is at most a probe length away from
-     * its place, but for the few that wrapped around at the end.
-     *
-     * @param words slot n is in use if the word at n * {@code wordsPerSlot} is not 0
+     * Returns the occupied slots (those whose first word is not 0) in sorted order. Insertion sort
+     * suffices: except for a few that wrapped around, entries are within one probe length of
+     * sorted.
      */
-    static int[] sort(long[] words, int wordsPerSlot, SlotOrder order) {
+    static int[] sort(long[] words, int wordsPerSlot, SlotComparator order) {
         int[] slots = new int[words.length / wordsPerSlot];
         int size = 0;
         for (int slot = 0; slot < slots.length; slot++) {

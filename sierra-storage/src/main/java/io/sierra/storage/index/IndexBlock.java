@@ -5,24 +5,23 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * {@value #LENGTH} bytes of an index file, the last {@value #TRAILER_LENGTH} of which are a
- * checksum and zeros; the last block may be shorter. All offsets elsewhere in the index count
- * payload bytes only, as if the trailers were not there.
+ * Layout of an index file block: {@value #LENGTH} bytes (fewer in the last block), ending in a
+ * trailer with a checksum and zeros. All other index offsets count payload bytes only.
  *
- * <p>The checksum is seeded with {@link IndexFileId#seed}, so a block in the wrong file or place
- * does not verify. The trailer is as long as a cache line to keep those of the filter aligned.
+ * <p>The checksum is seeded with {@link IndexFileId#seed}, so a misplaced block fails verification.
+ * The trailer is one cache line long to keep the filter lines aligned.
  */
 final class IndexBlock {
     static final int LENGTH = 64 * 1024;
     static final int TRAILER_LENGTH = 64;
     static final int PAYLOAD_LENGTH = LENGTH - TRAILER_LENGTH;
 
-    /** Entries and postings begin at multiples of this, so that none crosses a block's end. */
+    /** Alignment of the entry and posting sections, chosen so that no entry spans two blocks. */
     static final int ALIGNMENT = 192;
 
     private IndexBlock() {}
 
-    /** Length of a file with this much payload. */
+    /** Returns the length, including block trailers, of a file with the given payload. */
     static long fileLength(long payloadLength) {
         return payloadLength + TRAILER_LENGTH * blockCount(payloadLength);
     }
@@ -35,16 +34,16 @@ final class IndexBlock {
         return Math.ceilDiv(length, ALIGNMENT) * ALIGNMENT;
     }
 
-    /** Checksum of a block with the remaining bytes of {@code payload}, which are used up. */
+    /** Computes a block's checksum, consuming the remaining bytes of {@code payload}. */
     static int checksum(long seed, long blockNumber, ByteBuffer payload) {
-        ByteBuffer place = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer prefix = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         CRC32C crc = new CRC32C();
-        crc.update(place.putLong(seed).putLong(blockNumber).flip());
+        crc.update(prefix.putLong(seed).putLong(blockNumber).flip());
         crc.update(payload);
         return (int) crc.getValue();
     }
 
-    /** Puts the trailer after the payload that ends at the position of {@code block}. */
+    /** Appends the trailer to the payload, which ends at the position of {@code block}. */
     static void putTrailer(ByteBuffer block, long seed, long blockNumber) {
         int payloadLength = block.position();
         int checksum = checksum(seed, blockNumber, block.duplicate().flip());

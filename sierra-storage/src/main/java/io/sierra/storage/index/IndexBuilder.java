@@ -9,9 +9,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
-/**
- * Turns sorted entries into index files. Nothing of them is held in memory, however many there are.
- */
+/** Streams sorted entries into index files, using constant memory. */
 final class IndexBuilder {
     private static final int CANCEL_CHECK_MASK = 0xFFF;
 
@@ -19,12 +17,11 @@ final class IndexBuilder {
     private final BooleanSupplier cancelled;
     private final Supplier<WritePace> pace;
 
-    /** Writes to a device until {@code cancelled}, which is asked now and then. */
+    /** Creates an unthrottled builder that polls {@code cancelled} periodically. */
     IndexBuilder(Device device, BooleanSupplier cancelled) {
         this(device, cancelled, () -> WritePace.PROMPT);
     }
 
-    /** Writes at a pace that may change meanwhile. */
     IndexBuilder(Device device, BooleanSupplier cancelled, Supplier<WritePace> pace) {
         this.device = device;
         this.cancelled = cancelled;
@@ -54,7 +51,7 @@ final class IndexBuilder {
                 checkCancelled(n);
                 filter.add(cursor.keyHigh());
                 SeriesEntry.encode(writer.entries(), cursor, posting);
-                int postings = cursor.count() - 1; // the entry itself has the last number
+                int postings = cursor.count() - 1; // the last location is stored in the entry
                 for (int i = 0; i < postings; i++) {
                     checkCancelled(posting++);
                     writer.postings().putInt(cursor.units(i));
@@ -65,7 +62,7 @@ final class IndexBuilder {
         }
     }
 
-    /** Writes one file of an index that is in memory. */
+    /** Writes one file of an in-memory index. */
     void write(IndexFileId id, OpenIndex index, long dataLengthBytes) throws IOException {
         int segment = index.segmentNumber();
         if (id.kind() == IndexKind.EVENT) {
@@ -80,12 +77,7 @@ final class IndexBuilder {
         }
     }
 
-    /**
-     * Writes one file from those of other tables: a run from whole segments, or a segment from its
-     * parts.
-     *
-     * @param dataLengthBytes 0 for a run
-     */
+    /** Merges files into a run ({@code dataLengthBytes} 0), or joins parts into a segment index. */
     void write(IndexFileId id, List<IndexFile> inputs, long dataLengthBytes) throws IOException {
         long entries = inputs.stream().mapToLong(file -> file.header().entryCount()).sum();
         long postings = inputs.stream().mapToLong(file -> file.header().postingCount()).sum();
@@ -94,7 +86,7 @@ final class IndexBuilder {
             writeEvents(
                     IndexFileHeader.of(id, dataLengthBytes, entries, 0),
                     new MergingEventCursor(cursors.toList()));
-        } else if (id.isOfOneSegment()) {
+        } else if (id.isSingleSegment()) {
             long joined = CoalescingSeriesCursor.count(merged(inputs));
             writeSeries(
                     IndexFileHeader.of(id, dataLengthBytes, joined, postings + entries - joined),
@@ -104,48 +96,46 @@ final class IndexBuilder {
         }
     }
 
-    /**
-     * Writes one file of a run from those of other tables, of which some are stale.
-     *
-     * @param renewed files of single segments, which count in the place of what the inputs have
-     */
-    void writeRun(IndexFileId id, List<IndexFile> inputs, List<IndexFile> renewed)
+    /** Merges files into a run; {@code reindexed} files override their segments' stale entries. */
+    void writeRun(IndexFileId id, List<IndexFile> inputs, List<IndexFile> reindexed)
             throws IOException {
-        if (renewed.isEmpty()) {
+        if (reindexed.isEmpty()) {
             write(id, inputs, 0);
             return;
         }
         BitSet stale = new BitSet();
-        renewed.forEach(file -> stale.set(file.header().id().firstSegment()));
+        reindexed.forEach(file -> stale.set(file.header().id().firstSegment()));
         IntPredicate isKept = segment -> !stale.get(segment);
         long entries = 0;
         if (id.kind() == IndexKind.EVENT) {
-            for (EventCursor all = events(inputs, isKept, renewed); all.next(); )
+            for (EventCursor all = events(inputs, isKept, reindexed); all.next(); )
                 checkCancelled(entries++);
-            writeEvents(IndexFileHeader.of(id, 0, entries, 0), events(inputs, isKept, renewed));
+            writeEvents(IndexFileHeader.of(id, 0, entries, 0), events(inputs, isKept, reindexed));
         } else {
             long postings = 0;
-            for (SeriesCursor all = series(inputs, isKept, renewed); all.next(); ) {
+            for (SeriesCursor all = series(inputs, isKept, reindexed); all.next(); ) {
                 checkCancelled(entries++);
                 postings += all.count() - 1;
             }
             writeSeries(
-                    IndexFileHeader.of(id, 0, entries, postings), series(inputs, isKept, renewed));
+                    IndexFileHeader.of(id, 0, entries, postings),
+                    series(inputs, isKept, reindexed));
         }
     }
 
     private static EventCursor events(
-            List<IndexFile> inputs, IntPredicate isKept, List<IndexFile> renewed) {
+            List<IndexFile> inputs, IntPredicate isKept, List<IndexFile> reindexed) {
         List<EventCursor> cursors = new ArrayList<>();
         for (IndexFile file : inputs)
             cursors.add(new FilteredEventCursor(new EventIndexFile(file).copyingCursor(), isKept));
-        for (IndexFile file : renewed) cursors.add(new EventIndexFile(file).copyingCursor());
+        for (IndexFile file : reindexed) cursors.add(new EventIndexFile(file).copyingCursor());
         return new MergingEventCursor(cursors);
     }
 
     private static SeriesCursor series(
-            List<IndexFile> inputs, IntPredicate isKept, List<IndexFile> renewed) {
-        return new MergingSeriesCursor(List.of(new FilteredSeriesCursor(merged(inputs), isKept), merged(renewed)));
+            List<IndexFile> inputs, IntPredicate isKept, List<IndexFile> reindexed) {
+        return new MergingSeriesCursor(
+                List.of(new FilteredSeriesCursor(merged(inputs), isKept), merged(reindexed)));
     }
 
     private static SeriesCursor merged(List<IndexFile> inputs) {
@@ -159,7 +149,7 @@ final class IndexBuilder {
         }
     }
 
-    /** Fills the filter's lines one after the other, as the sorted keys ask for them. */
+    /** Writes the Bloom filter line by line, as keys arrive in sorted order. */
     private static final class FilterSection {
         private final IndexFileWriter writer;
         private final BloomFilterLine line = new BloomFilterLine();

@@ -19,8 +19,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the index files of one bucket against their expected contents, without a {@link
- * BucketIndex} and beside one that is in use. For one thread.
+ * Verifies a bucket's index files against their expected contents. It needs no {@link BucketIndex},
+ * and can run while a server uses the files. Not thread-safe.
  */
 public final class IndexCheck {
     private final Device device;
@@ -33,65 +33,64 @@ public final class IndexCheck {
     }
 
     /**
-     * Defect of an index file.
+     * A defect in an index file.
      *
-     * @param fileOffset place of the defect; 0 if the file is missing or belongs elsewhere
-     * @param missing whether there is no such file
+     * @param fileOffset position of the defect; 0 if the file is missing or misplaced
+     * @param missing true if the file does not exist
      */
     public record Problem(String path, long fileOffset, String text, boolean missing) {}
 
-    /** A run: merged indexes of several segments. */
+    /** The segment range of a run, which is the merged index of several segments. */
     public record Run(int firstSegment, int lastSegment) {}
 
-    /** Result of {@link #add} for an event whose version fits its stream. */
+    /** Result of {@link #add} for an event that has the next version of its stream. */
     public static final long FITS = -1;
 
     /**
-     * Adds an event to an index even if there is a gap before it that no accepted loss explains.
+     * Adds an event to an index, even after a gap that no accepted loss explains.
      *
-     * @return {@link #FITS}, or the version that should have come next in the stream; a repeated
-     *     event is left out then
+     * @return {@link #FITS}, or else the expected stream version; a duplicate version is not added
      */
     public static long add(OpenIndex index, EventSink.Event event) {
         int partitionId = event.partitionId();
         long version = index.streams().lastNumber(event.streamKeyHigh(), event.streamKeyLow());
-        boolean again = version >= 0 && event.streamVersion() <= version;
-        if (again) {
+        boolean isDuplicate = version >= 0 && event.streamVersion() <= version;
+        if (isDuplicate) {
             return version + 1;
         }
-        boolean isBehindGap =
+        boolean followsGap =
                 version >= 0
                         && event.streamVersion() != version + 1
                         && !index.hasLostEvents(partitionId);
         long sequence =
                 index.partitions().lastNumber(IndexHash.ofPartition(partitionId), partitionId);
-        boolean isPartitionBehindGap =
+        boolean partitionHasGap =
                 sequence >= 0
                         && event.partitionSequence() != sequence + 1
-                        && !index.isBehindLoss(partitionId, event.partitionSequence());
-        if (isBehindGap || isPartitionBehindGap) {
-            index.addBehindGap(event);
+                        && !index.followsLoss(partitionId, event.partitionSequence());
+        if (followsGap || partitionHasGap) {
+            index.addAfterGap(event);
         } else {
             index.accept(event);
         }
-        return isBehindGap ? version + 1 : FITS;
+        return followsGap ? version + 1 : FITS;
     }
 
-    /** Adds permanently lost events, unless others are missing before them. */
+    /** Adds a range of permanently lost events, unless an unexplained gap precedes it. */
     public static void add(OpenIndex index, EventSink.Loss loss) {
         int partitionId = loss.partitionId();
         long last = index.partitions().lastNumber(IndexHash.ofPartition(partitionId), partitionId);
         if (last < 0
                 || loss.firstSequence() == last + 1
-                || index.isBehindLoss(partitionId, loss.firstSequence())) {
+                || index.followsLoss(partitionId, loss.firstSequence())) {
             index.accept(loss);
         }
     }
 
     /**
-     * Compares the files of a sealed segment with an index in memory.
+     * Compares the index files of a sealed segment with an in-memory index.
      *
-     * @deprecated that of a long segment does not fit there: use a {@link ScannedIndex}
+     * @deprecated A large segment's index does not fit in memory; use a {@link ScannedIndex}.
      */
     @Deprecated
     public List<Problem> compareSegment(OpenIndex index, long dataLengthBytes) throws IOException {
@@ -99,14 +98,14 @@ public final class IndexCheck {
                 index.segmentNumber(), id -> comparing(_ -> {}).write(id, index, dataLengthBytes));
     }
 
-    /** Compares the files of a sealed segment, byte by byte, with an index of its frames. */
+    /** Compares a sealed segment's index files, byte by byte, with the index of its frames. */
     public List<Problem> compareSegment(ScannedIndex index, long dataLengthBytes)
             throws IOException {
         return compareSegment(
                 index.segmentNumber(), id -> index.write(comparing(_ -> {}), id, dataLengthBytes));
     }
 
-    /** Checks files of a sealed segment that may be stale, see {@link LiveEntries}. */
+    /** Checks that a segment's possibly stale index files cover its {@link LiveEntries}. */
     public List<Problem> compareStale(ScannedIndex index) throws IOException {
         int segment = index.segmentNumber();
         SegmentRange range = new SegmentRange(segment, segment);
@@ -130,7 +129,7 @@ public final class IndexCheck {
         return problems;
     }
 
-    private List<Problem> compareSegment(int segment, Writing writing) throws IOException {
+    private List<Problem> compareSegment(int segment, FileWriteAction writing) throws IOException {
         List<Problem> problems = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {
             compare(idOf(kind, segment, segment), writing).ifPresent(problems::add);
@@ -139,9 +138,9 @@ public final class IndexCheck {
     }
 
     /**
-     * Writes an index in memory to another device, which has its directory.
+     * Writes an in-memory index to another device, on which its directory must exist.
      *
-     * @deprecated that of a long segment does not fit there: use a {@link ScannedIndex}
+     * @deprecated A large segment's index does not fit in memory; use a {@link ScannedIndex}.
      */
     @Deprecated
     public void writeSegment(Device target, OpenIndex index, long dataLengthBytes)
@@ -165,7 +164,7 @@ public final class IndexCheck {
         }
     }
 
-    /** Runs that have a directory, whole or not; the longest first. */
+    /** Returns the runs that have a directory, complete or not, longest first. */
     public List<Run> runs() throws IOException {
         return IndexPaths.listRuns(device, bucketDirectory).stream()
                 .map(range -> new Run(range.first(), range.last()))
@@ -173,13 +172,11 @@ public final class IndexCheck {
     }
 
     /**
-     * Checks a run in itself: checksums, the order of its entries, and that header, filter and
-     * postings are those of these entries.
+     * Opens a run and checks its internal consistency: checksums, entry order, and that the header,
+     * filter and postings match the entries. Adds a valid run to {@code sources}.
      *
-     * @param sources get the run if it is good
-     * @param problems take what is wrong
-     * @param bytesRead takes the number of bytes of the run after each read
-     * @return null if something is wrong
+     * @param bytesRead receives the byte count of each read
+     * @return the run, or null if defects were added to {@code problems}
      */
     public @Nullable CheckedRun open(
             Run run, Sources sources, List<Problem> problems, LongConsumer bytesRead)
@@ -206,10 +203,10 @@ public final class IndexCheck {
     }
 
     /**
-     * Finds the problems of a run.
+     * Returns the defects of a run.
      *
-     * @deprecated segments keep no indexes to compare their run with: this checks it in itself, as
-     *     {@link #open} does
+     * @deprecated Use {@link #open}. Segments keep no index files to compare their run with, so
+     *     this method also checks only internal consistency.
      */
     @Deprecated
     public List<Problem> compareRun(Run run, LongConsumer bytesRead) throws IOException {
@@ -220,7 +217,7 @@ public final class IndexCheck {
         return problems;
     }
 
-    /** The problem of a run that has other entries than the frames of a segment give. */
+    /** Creates the problem report for a run whose entries do not match a segment's frames. */
     public Problem differenceOf(SegmentRange run, int segment) {
         return new Problem(
                 directoryOf(run),
@@ -229,15 +226,15 @@ public final class IndexCheck {
                 false);
     }
 
-    private interface Writing {
+    private interface FileWriteAction {
         void run(IndexFileId id) throws IOException;
     }
 
-    private Optional<Problem> compare(IndexFileId id, Writing writing) throws IOException {
+    private Optional<Problem> compare(IndexFileId id, FileWriteAction writing) throws IOException {
         try {
-            Optional<Problem> notThisFile = headerProblem(id);
-            if (notThisFile.isPresent()) {
-                return notThisFile;
+            Optional<Problem> headerMismatch = headerProblem(id);
+            if (headerMismatch.isPresent()) {
+                return headerMismatch;
             }
             writing.run(id);
             return Optional.empty();
@@ -249,11 +246,11 @@ public final class IndexCheck {
     }
 
     private Problem problem(IndexFileId id, long fileOffset, String text) {
-        return isGone(id) ? missing(id) : new Problem(id.path(), fileOffset, text, false);
+        return isDeleted(id) ? missing(id) : new Problem(id.path(), fileOffset, text, false);
     }
 
-    /** Whether the file is deleted: a server has merged it. */
-    private boolean isGone(IndexFileId id) {
+    /** Returns true if the file no longer exists, because a running server has merged it. */
+    private boolean isDeleted(IndexFileId id) {
         try {
             return !device.exists(id.path());
         } catch (IOException _) {
@@ -279,9 +276,9 @@ public final class IndexCheck {
     }
 
     /**
-     * Verifies header and checksums of the files of a segment or run, and nothing else.
+     * Verifies only the headers and block checksums of a segment's or run's index files.
      *
-     * @param bytesRead takes the number of bytes after each read, and may wait
+     * @param bytesRead receives the byte count of each read, and may block to throttle the check
      */
     public List<Problem> verifyChecksums(Run run, LongConsumer bytesRead) throws IOException {
         SegmentRange range = new SegmentRange(run.firstSegment(), run.lastSegment());
@@ -302,44 +299,38 @@ public final class IndexCheck {
         return problems;
     }
 
-    /** Visitor of the places of events. */
+    /** Receives the entries of a partition or stream index. */
     @FunctionalInterface
     public interface NumberVisitor {
-        /**
-         * Takes a number of a series and the offset of its frame.
-         *
-         * @param keyLow for a partition its id
-         * @param number sequence or version
-         */
+        /** Receives a sequence or version and its frame offset. A partition id is in keyLow. */
         void number(long keyHigh, long keyLow, long number, long fileOffset);
     }
 
     /**
-     * Shows the index entries of a segment, whether the frames are there or not. Of each table
-     * first the sequences of all partitions, then the versions of all streams, each by key, then
-     * number.
+     * Visits a segment's index entries without reading its frames: for each table, all partition
+     * sequences and then all stream versions, each sorted by key and number.
      *
-     * @return whether a whole table has all of the segment; if not, those of its parts are shown
+     * @return true if one table covers the segment; false if the tables of its parts were visited
      */
     public boolean showSegment(int segment, NumberVisitor sequences, NumberVisitor versions)
             throws IOException {
         SegmentRange own = new SegmentRange(segment, segment);
-        List<SegmentRange> places = new ArrayList<>(List.of(own));
-        places.addAll(IndexPaths.listRuns(device, bucketDirectory).reversed());
-        for (SegmentRange place : places) {
-            if (place.contains(segment)
-                    && show(place, IndexFileId.NO_PART, segment, sequences, versions)) {
+        List<SegmentRange> candidates = new ArrayList<>(List.of(own));
+        candidates.addAll(IndexPaths.listRuns(device, bucketDirectory).reversed());
+        for (SegmentRange candidate : candidates) {
+            if (candidate.contains(segment)
+                    && visitTable(candidate, IndexFileId.NO_PART, segment, sequences, versions)) {
                 return true;
             }
         }
         for (Part part : new Bookmarks(device, bucketDirectory, segment).parts()) {
-            var _ = show(own, part.number(), segment, sequences, versions);
+            var _ = visitTable(own, part.number(), segment, sequences, versions);
         }
         return false;
     }
 
-    /** Shows what a table has of a segment; false if its files are not whole. */
-    private boolean show(
+    /** Visits one table's entries for a segment; returns false if a file is missing or corrupt. */
+    private boolean visitTable(
             SegmentRange range,
             int part,
             int segment,
@@ -360,7 +351,7 @@ public final class IndexCheck {
         return true;
     }
 
-    /** Reads whole blocks, whose length suits {@link Device#MAX_BLOCK_BYTES}. */
+    /** Verifies each block's checksum. Reads are aligned to {@link Device#MAX_BLOCK_BYTES}. */
     private Optional<Problem> blockProblem(IndexFileId id, LongConsumer bytesRead) {
         long number = 0;
         try (Arena arena = Arena.ofConfined();

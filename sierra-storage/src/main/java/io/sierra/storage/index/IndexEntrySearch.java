@@ -1,17 +1,18 @@
 package io.sierra.storage.index;
 
 /**
- * Finds entries in a sorted index file. An entry starts with its sort key of two or three unsigned
- * longs, the first of them evenly distributed. The filter line of a key therefore has few entries,
- * an interpolation comes close, and a galloping search around there does the rest. If the first
- * longs are not even, as with few partitions in many segments, the search is as good as a binary
- * one. An interpolation in floating-point numbers is no faster.
+ * Finds entries in a sorted index file by interpolation, followed by a galloping search.
+ *
+ * <p>An entry starts with a sort key of two or three unsigned longs, the first of which is
+ * uniformly distributed, so interpolating among the few entries of a filter line comes close. With
+ * skewed keys (few partitions in many segments) the cost is that of a binary search. Floating-point
+ * interpolation is no faster.
  */
 final class IndexEntrySearch {
     private static final int FIRST_STEP = 1;
 
-    /** Distance within which nearly all keys are from the place that an even spread gives. */
-    private static final int ENTRIES_AWAY = 5;
+    /** Nearly all keys lie within this many entries of their interpolated position. */
+    private static final int MAX_GUESS_ERROR = 5;
 
     private final IndexFile file;
     private final int keyWords;
@@ -20,7 +21,7 @@ final class IndexEntrySearch {
     private final long lineCount;
     private final int entryLength;
 
-    /** Prepares for a file whose sort keys have 2 or 3 words. */
+    /** Creates a search for a file whose sort keys have {@code keyWords} (2 or 3) longs. */
     IndexEntrySearch(IndexFile file, int keyWords) {
         IndexFileHeader header = file.header();
         this.file = file;
@@ -31,7 +32,7 @@ final class IndexEntrySearch {
         this.entryLength = header.id().kind().entryLength();
     }
 
-    /** Number of the last entry that is not greater than a key, -1 if all are. */
+    /** Returns the index of the last entry at or below the key, or -1 if there is none. */
     long floor(long word0, long word1, long word2) throws CorruptIndexException {
         long line = BloomFilterLine.number(word0, lineCount);
         long low = file.firstEntry(line);
@@ -42,29 +43,29 @@ final class IndexEntrySearch {
         if (low == high) {
             return low - 1;
         }
-        long guess = guess(word0, low, high);
+        long guess = interpolate(word0, low, high);
         return isAtMost(guess, word0, word1, word2)
                 ? gallopUp(guess + 1, high, word0, word1, word2)
                 : gallopDown(low, guess, word0, word1, word2);
     }
 
-    /** Adds the places where the entries of a key probably are. */
-    void addEntries(long word0, TouchList places) throws CorruptIndexException {
+    /** Adds the probable position of a key's entries to a prefetch list. */
+    void addEntries(long word0, TouchList touchList) throws CorruptIndexException {
         long line = BloomFilterLine.number(word0, lineCount);
         long low = file.firstEntry(line);
-        // In a damaged file it may be anything; the search says what is wrong.
+        // A corrupt file may hold any value here; the actual search reports the corruption.
         long high = Math.max(low, file.firstEntry(line + 1));
-        long position = position(Math.clamp(guess(word0, low, high), 0, count - 1));
-        long away = (long) ENTRIES_AWAY * entryLength;
-        file.addTo(places, position - away, position + away);
+        long position = position(Math.clamp(interpolate(word0, low, high), 0, count - 1));
+        long marginBytes = (long) MAX_GUESS_ERROR * entryLength;
+        file.addTo(touchList, position - marginBytes, position + marginBytes);
     }
 
-    /** Place of a key if the entries of its line, from low to high, are spread evenly. */
-    private long guess(long word0, long low, long high) {
+    /** Estimates a key's entry index within its filter line's entries, low to high. */
+    private long interpolate(long word0, long low, long high) {
         return low + BloomFilterLine.expectedEntry(word0, lineCount, high - low);
     }
 
-    /** All entries before {@code low} are at most the key, all from {@code high} on greater. */
+    /** Searches upwards from {@code low}; the first greater entry is in [low, high]. */
     private long gallopUp(long low, long high, long word0, long word1, long word2)
             throws CorruptIndexException {
         for (long step = FIRST_STEP; low + step < high; step *= 2) {
@@ -110,7 +111,7 @@ final class IndexEntrySearch {
         return order <= 0;
     }
 
-    /** Position in the file of an entry, whose block has been verified. */
+    /** Returns the file position of an entry, after verifying its block. */
     long position(long entry) throws CorruptIndexException {
         return file.position(start + entry * entryLength);
     }

@@ -8,11 +8,11 @@ import java.nio.ByteOrder;
 import java.util.Optional;
 
 /**
- * A mapped index file. A block is verified when something is first read from it, so opening costs
- * the same at any length. For any thread, as long as the mapping lives.
+ * A memory-mapped index file. Each block's checksum is verified on first access, so opening takes
+ * constant time. Thread-safe for as long as the mapping is open.
  */
 final class IndexFile {
-    /** Copy of the block that a thread verifies: merges verify each block once more. */
+    /** Per-thread buffer for verifying a block, reused because merges re-verify every block. */
     private static final ThreadLocal<byte[]> COPY =
             ThreadLocal.withInitial(() -> new byte[IndexBlock.LENGTH]);
 
@@ -20,7 +20,7 @@ final class IndexFile {
     private final MemorySegment bytes;
     private final VerifiedBlockSet verified;
 
-    /** State of the file that errors name, also those of {@link #unverified}. */
+    /** Identifies this opened file in exceptions; shared with its {@link #unverified} views. */
     private final VerifiedBlockSet state;
 
     private final long seed;
@@ -38,11 +38,9 @@ final class IndexFile {
     }
 
     /**
-     * Opens a file.
+     * Opens a mapped file, skipping the checksums of blocks already in {@code verified}.
      *
-     * @param bytes the whole file
-     * @param verified blocks of this file that have been verified already
-     * @throws CorruptIndexException if it is not what {@code id} says
+     * @throws CorruptIndexException if the header does not match {@code id}
      */
     static IndexFile open(IndexFileId id, MemorySegment bytes, VerifiedBlockSet verified)
             throws CorruptIndexException {
@@ -69,8 +67,8 @@ final class IndexFile {
     }
 
     /**
-     * View of the same file that verifies every block once more. For copies, which get new
-     * checksums: a block that has gone bad since the first look must not become valid by that.
+     * Returns a view that verifies every block again. Copies get new checksums, so without this a
+     * block that became corrupt after its first verification would be copied as valid.
      */
     IndexFile unverified() {
         return new IndexFile(header, bytes, new VerifiedBlockSet(bytes.byteSize()), state);
@@ -84,8 +82,8 @@ final class IndexFile {
         return state;
     }
 
-    /** Has every block verified again when something is next read from it. */
-    void forgetVerified() {
+    /** Causes every block to be verified again on its next access. */
+    void resetVerification() {
         verified.clear();
     }
 
@@ -94,8 +92,8 @@ final class IndexFile {
     }
 
     /**
-     * Position in the file of a byte of the payload, whose block has been verified. A filter line
-     * or an entry is in one block, so the positions of its other bytes follow.
+     * Converts a payload offset to a file position, verifying the block if necessary. A filter line
+     * or entry never spans blocks, so its remaining bytes follow the returned position.
      */
     long position(long payloadOffset) throws CorruptIndexException {
         long block = payloadOffset / IndexBlock.PAYLOAD_LENGTH;
@@ -103,49 +101,42 @@ final class IndexFile {
         return payloadOffset + block * IndexBlock.TRAILER_LENGTH;
     }
 
-    /** The long at a {@link #position}. */
     long longAt(long position) {
         return bytes.get(LittleEndianLayout.LONG, position);
     }
 
-    /** The int at a {@link #position}. */
     int intAt(long position) {
         return bytes.get(LittleEndianLayout.INT, position);
     }
 
-    /** Whether a key may be among the entries, by the filter. */
+    /** Returns false if the Bloom filter proves that the file has no entry for a hash. */
     boolean mayContain(long hash) throws CorruptIndexException {
         return BloomFilterLine.mayContain(this, linePosition(filterLineNumber(hash)), hash);
     }
 
-    /** The first bit that {@link #mayContain} looks at, 0 or 1. */
+    /** Returns the value, 0 or 1, of the first filter bit that {@link #mayContain} tests. */
     long filterBit(long hash) throws CorruptIndexException {
         return BloomFilterLine.firstBit(this, linePosition(filterLineNumber(hash)), hash);
     }
 
-    /** Adds a line of the filter, if there is one of this number. */
-    void addFilterLine(long line, TouchList places) throws CorruptIndexException {
+    /** Adds a filter line to a prefetch list, unless the line number is out of range. */
+    void addFilterLine(long line, TouchList touchList) throws CorruptIndexException {
         if (line < header.filterLineCount()) {
             long position = linePosition(line);
-            places.add(bytes, position, position + BloomFilterLine.LENGTH);
+            touchList.add(bytes, position, position + BloomFilterLine.LENGTH);
         }
     }
 
-    /** Number of the line of the filter that a key has. */
     long filterLineNumber(long hash) {
         return BloomFilterLine.number(hash, header.filterLineCount());
     }
 
-    /** Adds bytes from one position to another, as far as the file has them. */
-    void addTo(TouchList places, long start, long end) {
-        places.add(bytes, start, end);
+    /** Adds a range of file positions, clamped to the file, to a prefetch list. */
+    void addTo(TouchList touchList, long start, long end) {
+        touchList.add(bytes, start, end);
     }
 
-    /**
-     * Number of the first entry of a filter line, at which those of the line before end.
-     *
-     * @param line up to the number of lines, inclusive
-     */
+    /** Returns the index of a filter line's first entry; past the last line, the entry count. */
     long firstEntry(long line) throws CorruptIndexException {
         return line == header.filterLineCount()
                 ? header.entryCount()
@@ -156,7 +147,7 @@ final class IndexFile {
         return position(header.filterOffset() + line * BloomFilterLine.LENGTH);
     }
 
-    /** Error for contents that contradict themselves or another index. */
+    /** Creates the exception for contents that are inconsistent, internally or with an index. */
     CorruptIndexException corrupt(String problem) {
         return new CorruptIndexException(header.id(), state, problem, null);
     }
@@ -177,7 +168,7 @@ final class IndexFile {
         verified.add(block);
     }
 
-    /** A copy in {@link #COPY}; throws if a page could not be read, see {@link MappedPages}. */
+    /** Copies bytes into {@link #COPY}; throws if a mapped page is unreadable. */
     private ByteBuffer copy(long start, int length) throws CorruptIndexException {
         byte[] copy = COPY.get();
         try {

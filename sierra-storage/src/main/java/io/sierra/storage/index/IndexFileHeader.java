@@ -5,12 +5,11 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * First {@value #LENGTH} bytes of an index file's payload; the first block's checksum covers it.
- * docs/internals/index-format.md#index-header has the table of the fields.
+ * The first {@value #LENGTH} payload bytes of an index file, covered by the first block's checksum.
+ * See docs/internals/index-format.md#index-header for the fields.
  *
- * <p>After it follow {@link BloomFilterLine}s, entries ({@link EventEntry} or {@link SeriesEntry}) and
- * postings, each padded with zeros until the payload so far is a multiple of {@value
- * IndexBlock#ALIGNMENT}.
+ * <p>The header is followed by {@link BloomFilterLine}s, entries ({@link EventEntry} or {@link
+ * SeriesEntry}) and postings, each zero-padded to a multiple of {@value IndexBlock#ALIGNMENT}.
  */
 record IndexFileHeader(
         IndexFileId id,
@@ -31,10 +30,10 @@ record IndexFileHeader(
     static final int POSTING_COUNT_OFFSET = FILTER_LINE_COUNT_OFFSET + Long.BYTES;
     static final int LENGTH = POSTING_COUNT_OFFSET + 2 * Long.BYTES;
 
-    /** Exclusive limit of each count: no file has more, and computed lengths do not overflow. */
+    /** Exclusive upper bound of each count, low enough that computed lengths cannot overflow. */
     private static final long COUNT_END = 1L << 48;
 
-    /** Header of an index with a filter as long as its entries need. */
+    /** Creates a header whose Bloom filter is sized for the number of entries. */
     static IndexFileHeader of(
             IndexFileId id, long dataLengthBytes, long entryCount, long postingCount) {
         long lines = BloomFilterLine.countFor(entryCount);
@@ -60,7 +59,7 @@ record IndexFileHeader(
         return postingsOffset() + IndexBlock.aligned(postingCount * Integer.BYTES);
     }
 
-    /** Puts the header at the position of a little-endian buffer. */
+    /** Writes the header to a little-endian buffer. */
     void encode(ByteBuffer buffer) {
         buffer.putInt(id.kind().magic()).putShort((short) VERSION).putShort((short) 0);
         buffer.putInt(id.firstSegment()).putInt(id.lastSegment()).putLong(id.bucketHash());
@@ -68,7 +67,7 @@ record IndexFileHeader(
         buffer.putLong(postingCount).putLong(0);
     }
 
-    /** Reads the counts of a header that says it is {@code id}'s. Nothing is verified yet. */
+    /** Reads the counts from a file's header, without validating them. */
     static IndexFileHeader decode(IndexFileId id, MemorySegment file) {
         return new IndexFileHeader(
                 id,
@@ -78,11 +77,7 @@ record IndexFileHeader(
                 file.get(LittleEndianLayout.LONG, POSTING_COUNT_OFFSET));
     }
 
-    /**
-     * Reason why a file is not the one that {@code id} names, or not of this length.
-     *
-     * @param file its bytes, at least those of the header if it has them
-     */
+    /** Returns why a header does not match {@code id} or the file length; empty if it does. */
     static Optional<String> problem(IndexFileId id, MemorySegment file, long lengthBytes) {
         if (lengthBytes < LENGTH + IndexBlock.TRAILER_LENGTH) {
             return Optional.of("only " + lengthBytes + " bytes long");

@@ -6,24 +6,22 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 
 /**
- * Identity of an index file, given by its place. The file holds it too, so that one in the wrong
- * place is noticed.
+ * Identifies an index file and determines its path. The file's header repeats the identity, so that
+ * a misplaced file is detected.
  *
- * @param bucketDirectory on the device
- * @param firstSegment first segment that it covers
- * @param lastSegment last one, inclusive; the same for the index of one segment
- * @param part number of the {@link Part} of that segment, or {@link #NO_PART}
+ * @param lastSegment inclusive; equals {@code firstSegment} except in a run
+ * @param part number of the segment's {@link Part}, or {@link #NO_PART}
  */
 record IndexFileId(
         String bucketDirectory, IndexKind kind, int firstSegment, int lastSegment, int part) {
-    /** Stands for all events of the segments. */
+    /** Part number of a file that covers whole segments. */
     static final int NO_PART = -1;
 
     IndexFileId(String bucketDirectory, IndexKind kind, int firstSegment, int lastSegment) {
         this(bucketDirectory, kind, firstSegment, lastSegment, NO_PART);
     }
 
-    boolean isOfOneSegment() {
+    boolean isSingleSegment() {
         return firstSegment == lastSegment;
     }
 
@@ -33,7 +31,7 @@ record IndexFileId(
                 + kind.fileName();
     }
 
-    /** Name while it is written. */
+    /** Returns the path that the file has until it is completely written. */
     String temporaryPath() {
         return path() + IndexPaths.TEMPORARY_SUFFIX;
     }
@@ -42,7 +40,7 @@ record IndexFileId(
         return IndexHash.ofName(bucketDirectory);
     }
 
-    /** Seed of every checksum, so that a block of another file does not verify. */
+    /** Returns the checksum seed, which makes a block from another file fail verification. */
     long seed() {
         long segments = (long) firstSegment << Integer.SIZE | lastSegment;
         return IndexHash.mix(bucketHash() + kind.magic())
@@ -53,8 +51,8 @@ record IndexFileId(
     /**
      * Maps the file.
      *
-     * @throws CorruptIndexException if it is missing
-     * @throws IOException if it cannot be mapped, which does not prove it bad
+     * @throws CorruptIndexException if the file is missing
+     * @throws IOException if mapping fails, which does not imply corruption
      */
     Lease lease(MappingCache mappings) throws IOException {
         try {
@@ -65,7 +63,7 @@ record IndexFileId(
         }
     }
 
-    /** Searches the causes: a thread that waited for another one's mapping gets that exception. */
+    /** Checks the whole cause chain, because a failure in another thread's mapping is wrapped. */
     private static boolean isMissing(IOException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof NoSuchFileException) return true;

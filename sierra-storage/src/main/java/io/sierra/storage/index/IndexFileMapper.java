@@ -17,7 +17,6 @@ final class IndexFileMapper implements AutoCloseable {
         this.check = check;
     }
 
-    /** Maps the files of a segment, a part or a run. */
     Map<IndexKind, IndexFile> map(Device device, SegmentRange range, int part) throws IOException {
         Map<IndexKind, IndexFile> mapped = new EnumMap<>(IndexKind.class);
         for (IndexKind kind : IndexKind.values()) {

@@ -9,35 +9,30 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Rebuilds the index files of a bucket that nobody has open. */
+/** Rebuilds and deletes the index files of a bucket that is not open. */
 public final class IndexFiles {
     private final IndexTableStore store;
 
-    /**
-     * Index files of a bucket.
-     *
-     * @param bucketDirectory on the device, holds {@code segments/} and {@code runs/}
-     * @param frames source of the indexes
-     */
+    /** Creates an instance for a bucket directory, which rebuilds indexes from {@code frames}. */
     public IndexFiles(
             Device device, MappingCache mappings, String bucketDirectory, SegmentEvents frames) {
         this.store = new IndexTableStore(device, mappings, bucketDirectory, frames, () -> false);
     }
 
     /**
-     * Whether a segment has an index file, good or bad, or is in a run. It gets one after its
-     * successor has a durable beginning, and not before.
+     * Returns true if a segment has any index file, even a corrupt one, or is covered by a run.
+     * This proves that the segment was sealed: it is indexed only after its successor is durable.
      */
     public static boolean exist(Device device, String bucketDirectory, int segment)
             throws IOException {
-        // The names suffice: the files themselves may be damaged, and are not needed for this.
+        // Only the file names matter here; the contents may be corrupt.
         List<String> names = device.list(IndexPaths.directory(bucketDirectory, segment, segment));
         return Arrays.stream(IndexKind.values()).map(IndexKind::fileName).anyMatch(names::contains)
                 || names.contains(Bookmarks.END)
                 || runOf(device, bucketDirectory, segment).isPresent();
     }
 
-    /** The longest run that has a directory and covers a segment. */
+    /** Returns the longest run, complete or not, that covers a segment. */
     public static Optional<SegmentRange> runOf(Device device, String bucketDirectory, int segment)
             throws IOException {
         return IndexPaths.listRuns(device, bucketDirectory).stream()
@@ -46,8 +41,8 @@ public final class IndexFiles {
     }
 
     /**
-     * Makes the next start rebuild the index of a segment from its frames. Other files of the index
-     * stay, which prove that the segment was sealed.
+     * Deletes a segment's event index, so that the next startup rebuilds the segment's indexes. The
+     * other index files remain as proof that the segment was sealed.
      */
     public static void forgetEvents(Device device, String bucketDirectory, int segment)
             throws IOException {
@@ -55,7 +50,7 @@ public final class IndexFiles {
         device.syncDirectory(IndexPaths.directory(bucketDirectory, segment, segment));
     }
 
-    /** Deletes the files of all parts, so that the next start reads their frames. */
+    /** Deletes the index files of all parts, so that the next startup scans their frames. */
     public static void deleteParts(Device device, String bucketDirectory) throws IOException {
         for (String name : device.list(bucketDirectory + "/segments")) {
             int segment = SegmentId.numberOf(name);
@@ -63,22 +58,18 @@ public final class IndexFiles {
         }
     }
 
-    /** Deletes all runs, see {@link #deleteRuns(Predicate)}. */
     public void deleteRuns() throws IOException {
         deleteRuns(_ -> true);
     }
 
-    /** Deletes runs. Their segments need indexes of their own then, which a start merges again. */
-    public void deleteRuns(Predicate<SegmentRange> isWanted) throws IOException {
+    /** Deletes the matching runs. Their segments must be reindexed; startup merges them again. */
+    public void deleteRuns(Predicate<SegmentRange> shouldDelete) throws IOException {
         for (SegmentRange run : store.listRuns()) {
-            if (isWanted.test(run)) store.deleteRun(run);
+            if (shouldDelete.test(run)) store.deleteRun(run);
         }
     }
 
-    /**
-     * Replaces the index of a sealed segment by a rebuilt one: each of its files is the old one or
-     * the new one at any time.
-     */
+    /** Rebuilds the index of a sealed segment, replacing each file atomically. */
     public void rebuild(int segmentNumber) throws IOException {
         store.deleteTemporaries(segmentNumber);
         store.rebuild(segmentNumber, Part.WHOLE, _ -> {}).discard();

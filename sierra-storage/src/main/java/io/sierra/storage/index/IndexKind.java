@@ -1,6 +1,6 @@
 package io.sierra.storage.index;
 
-/** The three indexes of a segment, and of a run of segments. */
+/** The three kinds of index file: by event id, by partition and by stream. */
 enum IndexKind {
     EVENT("index.eidx", 0x58444945),
     PARTITION("partition.pidx", 0x58444950),
@@ -14,7 +14,6 @@ enum IndexKind {
         this.magic = magic;
     }
 
-    /** Name of the file in a segment's or a run's directory. */
     String fileName() {
         return fileName;
     }
@@ -24,7 +23,6 @@ enum IndexKind {
         return magic;
     }
 
-    /** Bytes per entry. */
     int entryLength() {
         return switch (this) {
             case EVENT -> EventEntry.LENGTH;

@@ -11,10 +11,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the tables of a bucket in the background, so that look-ups ask few of them: the parts of a
- * segment into its table, and those into runs. {@link MergeLanes} says when; further merges are
- * made while no table is being added. A run is written again once half of it is stale, see {@link
- * ReindexedSegmentTracker}.
+ * Merges a bucket's index tables in the background, so that lookups search few tables: parts into a
+ * segment table, and segment tables into runs. {@link MergeLanes} schedules the required merges,
+ * and optional merges run when the bucket is idle. A run is rewritten once half of it is stale; see
+ * {@link ReindexedSegmentTracker}.
  */
 final class IndexMerger implements AutoCloseable {
     private static final long MAX_QUIET_MILLIS = TimeUnit.DAYS.toMillis(1);
@@ -24,19 +24,16 @@ final class IndexMerger implements AutoCloseable {
     private final IndexReplacer replacer;
     private final MergeLanes lanes;
 
-    /** Merges that can wait. */
-    private final BackgroundTask tidying;
+    private final BackgroundTask idleMergeTask;
 
-    /** Writes stale runs again. */
-    private final BackgroundTask renewing;
+    private final BackgroundTask staleRewriteTask;
 
-    /** Time without a new table that {@link #tidyUp} waits for, and alone changes. */
+    /** Time without a new table before an idle merge. Written only by {@link #mergeIfIdle}. */
     @Published private volatile long quietMillis;
 
-    /** Position of the index in memory when {@link #tidyUp} looked last. Only that uses it. */
-    private long endSeen;
+    /** End of the flushed tables at the previous call of {@link #mergeIfIdle}, its only user. */
+    private long lastTablesEnd;
 
-    /** Merges nothing before it is asked to. */
     IndexMerger(
             String bucketDirectory,
             IndexSnapshotManager snapshots,
@@ -47,52 +44,51 @@ final class IndexMerger implements AutoCloseable {
         this.store = store;
         this.replacer = replacer;
         quietMillis = options.quietMillis();
-        lanes = MergeLanes.of(bucketDirectory, new Tables(), options);
-        tidying =
+        lanes = MergeLanes.of(bucketDirectory, new MergeableTables(), options);
+        idleMergeTask =
                 new BackgroundTask(
                         "cleaning up the indexes of " + bucketDirectory,
                         options.mergingLong(),
                         options,
-                        this::tidyUp);
-        renewing =
+                        this::mergeIfIdle);
+        staleRewriteTask =
                 new BackgroundTask(
                         "rewriting the merged indexes of " + bucketDirectory,
                         options.mergingLong(),
                         options,
-                        this::renewNext);
+                        this::rewriteNextStaleRun);
     }
 
     MergeLanes lanes() {
         return lanes;
     }
 
-    /** Requests due merges soon, and further ones when there was no new table for a while. */
+    /** Schedules the due merges now, and optional merges for the next idle period. */
     void onNewTable() {
         lanes.request();
-        tidyUpLater();
+        scheduleIdleMerge();
     }
 
-    /** Requests that runs are written again if half of them is stale. */
-    void requestRenewal() {
-        if (store.mayBeStale()) renewing.request();
+    /** Schedules a rewrite of the runs that are at least half stale. */
+    void requestStaleRewrite() {
+        if (store.mayBeStale()) staleRewriteTask.request();
     }
 
-    /** Last failure, null once the work has succeeded. */
+    /** Returns the message of the last failure, or null once that work has succeeded. */
     @Nullable String lastError() {
         String error = lanes.lastError();
-        if (error == null) error = renewing.lastError();
-        return error == null ? tidying.lastError() : error;
+        if (error == null) error = staleRewriteTask.lastError();
+        return error == null ? idleMergeTask.lastError() : error;
     }
 
-    /** Cancels the merges. */
     @Override
     public void close() {
         lanes.close();
-        tidying.close(); // its merge is cancelled because the lanes are stopped
-        renewing.close();
+        idleMergeTask.close(); // stopping the lanes has cancelled its merge
+        staleRewriteTask.close();
     }
 
-    private final class Tables implements MergeLanes.Merged {
+    private final class MergeableTables implements MergeLanes.Merged {
         @Override
         public List<SegmentRange> ranges() {
             return snapshots.peek().wholeTables().stream().map(IndexTable::segments).toList();
@@ -100,7 +96,7 @@ final class IndexMerger implements AutoCloseable {
 
         @Override
         public int unjoined() {
-            return (int) snapshots.peek().tables().stream().filter(IndexMerger::endsParts).count();
+            return (int) snapshots.peek().tables().stream().filter(IndexMerger::isLastPart).count();
         }
 
         @Override
@@ -115,51 +111,51 @@ final class IndexMerger implements AutoCloseable {
 
         @Override
         public void onMerged() {
-            requestRenewal(); // segments may have been renewed meanwhile
+            requestStaleRewrite(); // segments may have been reindexed during the merge
         }
     }
 
-    private void tidyUpLater() {
-        if (quietMillis > 0) tidying.requestAfter(quietMillis);
+    private void scheduleIdleMerge() {
+        if (quietMillis > 0) idleMergeTask.requestAfter(quietMillis);
     }
 
-    /** Makes merges that can wait, if there was no new table since the last call. */
-    private boolean tidyUp() throws IOException {
+    /** Runs an optional merge if no table has been added since the previous call. */
+    private boolean mergeIfIdle() throws IOException {
         long end = snapshots.peek().tablesEnd();
-        if (end != endSeen) {
-            endSeen = end;
-            tidyUpLater();
+        if (end != lastTablesEnd) {
+            lastTablesEnd = end;
+            scheduleIdleMerge();
             return false;
         }
         try {
-            return lanes.merge(MergePlan::inQuiet, this::mergeInQuiet);
+            return lanes.merge(MergePlan::nextWhenIdle, this::runIdleMerge);
         } catch (IOException e) {
             if (lanes.isStopped() || !lanes.isLate()) throw e;
-            // The cancelled merge was in vain. The next one waits for a longer quiet time.
+            // A backlog cancelled the merge. Wait for a longer idle period next time.
             quietMillis = Math.min(2 * quietMillis, MAX_QUIET_MILLIS);
             onNewTable();
             return false;
         }
     }
 
-    private boolean mergeInQuiet(SegmentRange range) throws IOException {
+    private boolean runIdleMerge(SegmentRange range) throws IOException {
         return withTables(tables -> {
             List<IndexTable> inputs = within(range, tables);
-            return store.hasAmpleRoomFor(inputs)
+            return store.hasAmpleSpaceFor(inputs)
                     && writeRun(range, inputs, lanes::isLate, () -> WritePace.LEISURELY);
         });
     }
 
-    /** Writes a stale run again; one that is being merged gets its turn by that. */
-    private boolean renewNext() throws IOException {
+    /** Rewrites one stale run. Skips runs that are being merged, which refreshes them anyway. */
+    private boolean rewriteNextStaleRun() throws IOException {
         return withTables(tables -> {
             for (IndexTable table : tables) {
                 SegmentRange run = table.segments();
-                if (!table.isOfOneSegment()
+                if (!table.isSingleSegment()
                         && isHalfStale(table)
                         && lanes.merge(
                                 (_, free) -> Optional.of(run).filter(free::contains),
-                                this::renew)) {
+                                this::rewriteRun)) {
                     return true;
                 }
             }
@@ -170,35 +166,35 @@ final class IndexMerger implements AutoCloseable {
     private boolean isHalfStale(IndexTable run) throws IOException {
         Set<Integer> stale = replacer.staleIn(run.segments());
         if (stale.isEmpty()) return false;
-        long surplus = 0;
+        long staleMinusFresh = 0;
         for (SeriesCursor sequences = run.series(IndexKind.PARTITION).cursor();
                 sequences.next(); ) {
-            surplus +=
+            staleMinusFresh +=
                     stale.contains(sequences.segmentNumber())
                             ? sequences.count()
                             : -sequences.count();
         }
-        return surplus >= 0;
+        return staleMinusFresh >= 0;
     }
 
-    private boolean renew(SegmentRange run) throws IOException {
+    private boolean rewriteRun(SegmentRange run) throws IOException {
         return withTables(tables -> {
             List<IndexTable> inputs = within(run, tables);
             return inputs.size() == 1 && writeRun(run, inputs, () -> false, () -> WritePace.STEADY);
         });
     }
 
-    private interface Work {
-        /** Takes all tables, oldest first; returns whether there may be more to do. */
+    private interface TableOperation {
+        /** Receives all tables, oldest first; returns true if more work may remain. */
         boolean on(List<IndexTable> tables) throws IOException;
     }
 
-    private boolean withTables(Work work) throws IOException {
+    private boolean withTables(TableOperation work) throws IOException {
         IndexSnapshot snapshot = snapshots.acquire();
         try {
             return work.on(snapshot.tables().reversed());
         } catch (CorruptIndexException e) {
-            // If the bad file is no input, trying again at once would not help.
+            // If the corrupt file is not a live table, an immediate retry would fail again.
             if (!replacer.replace(e)) throw e;
             return true;
         } finally {
@@ -206,7 +202,7 @@ final class IndexMerger implements AutoCloseable {
         }
     }
 
-    private static boolean endsParts(IndexTable table) {
+    private static boolean isLastPart(IndexTable table) {
         return table.isPart() && table.part().isLast();
     }
 
@@ -215,29 +211,28 @@ final class IndexMerger implements AutoCloseable {
     }
 
     private boolean join(List<IndexTable> tables, Supplier<WritePace> pace) throws IOException {
-        Optional<IndexTable> last = tables.stream().filter(IndexMerger::endsParts).findFirst();
+        Optional<IndexTable> last = tables.stream().filter(IndexMerger::isLastPart).findFirst();
         if (last.isEmpty()) return false;
         replacer.useJoined(store.join(within(last.get().segments(), tables), pace));
         return true;
     }
 
     /**
-     * Writes a run, and deletes the tables in it once it is durable; or leaves nothing of it, since
-     * another try may be of other segments. A run that is written again keeps its directory, of
-     * which each file is the stale one or the new one.
+     * Writes a run and, once it is durable, deletes its inputs. A failed merge is deleted, because
+     * the retry may cover other segments. A rewrite of a single run replaces each file atomically.
      *
-     * @param brokenOff asked now and then; the merge fails once it is true
+     * @param isAborted polled periodically; the merge fails once it returns true
      */
     private boolean writeRun(
             SegmentRange range,
             List<IndexTable> inputs,
-            BooleanSupplier brokenOff,
+            BooleanSupplier isAborted,
             Supplier<WritePace> pace)
             throws IOException {
-        try (ReindexedSegmentTracker.Held renewed = replacer.holdRenewed(range)) {
+        try (ReindexedSegmentTracker.PinnedTables renewed = replacer.pinReindexed(range)) {
             IndexTable run;
             try {
-                run = store.writeRun(range, inputs, renewed.tables(), brokenOff, pace);
+                run = store.writeRun(range, inputs, renewed.tables(), isAborted, pace);
             } catch (IOException | RuntimeException | Error e) {
                 try {
                     if (inputs.size() > 1) store.deleteRun(range);

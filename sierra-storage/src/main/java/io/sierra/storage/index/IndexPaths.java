@@ -27,22 +27,21 @@ final class IndexPaths {
     static String directory(String bucketDirectory, int firstSegment, int lastSegment) {
         return firstSegment == lastSegment
                 ? bucketDirectory + "/segments/" + tenDigits(firstSegment)
-                : runs(bucketDirectory) + "/" + runName(firstSegment, lastSegment);
+                : runsDirectory(bucketDirectory) + "/" + runName(firstSegment, lastSegment);
     }
 
-    /** Directory that holds the runs. */
-    static String runs(String bucketDirectory) {
+    static String runsDirectory(String bucketDirectory) {
         return bucketDirectory + "/runs";
     }
 
-    /** Beginning of the names of a part's files. */
+    /** Returns the file name prefix of a part's files. */
     static String partName(int number) {
         return PART_PREFIX + number;
     }
 
-    /** Runs of a bucket that have a directory, whole or not; the longest first. */
+    /** Returns the bucket's runs that have a directory, complete or not, longest first. */
     static List<SegmentRange> listRuns(Device device, String bucketDirectory) throws IOException {
-        return device.list(runs(bucketDirectory)).stream()
+        return device.list(runsDirectory(bucketDirectory)).stream()
                 .flatMap(name -> parseRunName(name).stream())
                 .sorted(LONGEST_FIRST)
                 .toList();
@@ -52,7 +51,7 @@ final class IndexPaths {
         return tenDigits(firstSegment) + "-" + tenDigits(lastSegment);
     }
 
-    /** Segments in the name of a run's directory, if it is one. */
+    /** Parses the segment range from a run's directory name; empty for any other name. */
     static Optional<SegmentRange> parseRunName(String name) {
         Matcher matcher = RUN_NAME.matcher(name);
         if (!matcher.matches()) return Optional.empty();

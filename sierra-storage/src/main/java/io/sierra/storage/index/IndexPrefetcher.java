@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The steps of the look-ups of a {@link Prefetch} in one {@link IndexSnapshot}.
+ * Runs the lookups of a {@link Prefetch} batch against an {@link IndexSnapshot}, one step at a
+ * time.
  *
- * <p>Tried without gain: asking the filters in the loop that brings their lines; touching the
- * entries of ten tables in the loop that asks their filters, since reads that are more than a few
- * hundred instructions apart are not waited for together; reading by address, without the checks of
- * a segment; index files in pages of 2 MiB.
+ * <p>These variants gave no speedup: testing the filters in the loop that loads them; touching the
+ * entries of ten tables in the loop that tests their filters (misses more than a few hundred
+ * instructions apart do not overlap); reads without bounds checks; and 2 MiB pages for index files.
  */
 final class IndexPrefetcher {
     private final IndexSnapshot snapshot;
@@ -32,7 +32,7 @@ final class IndexPrefetcher {
         addFilters(places);
         places.touch();
         for (int n = 0; n < wanted.count(); n++) {
-            askFilters(n);
+            testFilters(n);
             addNextFilters(n, places);
         }
         places.touch();
@@ -47,7 +47,7 @@ final class IndexPrefetcher {
         }
     }
 
-    /** Touches indexes on the heap: look-ups wait for a table's reference, the table and a slot. */
+    /** Touches the on-heap indexes, where a lookup misses on a reference, a page and a slot. */
     private long touchOpen() {
         long sum = 0;
         for (int n = 0; n < wanted.count(); n++) {
@@ -61,7 +61,7 @@ final class IndexPrefetcher {
         return sum;
     }
 
-    /** Adds lines table by table, since places of one file are read faster in a row. */
+    /** Queues the filter lines table by table, because consecutive reads of one file are faster. */
     private void addFilters(TouchList places) throws IOException {
         List<IndexTable> tables = snapshot.tables();
         int first = tables.size();
@@ -76,43 +76,45 @@ final class IndexPrefetcher {
         }
     }
 
-    /** Asks the tables, as far as there are bits for them, and as far as a look-up has to. */
-    private void askFilters(int n) throws IOException {
+    /** Tests the filters of up to 64 tables, stopping at the first match if that suffices. */
+    private void testFilters(int n) throws IOException {
         List<IndexTable> tables = snapshot.tables();
         IndexKind kind = wanted.kind(n);
         long keyHigh = wanted.keyHigh(n);
         int first = wanted.firstTable(n);
         int end = Math.min(tables.size(), first + Long.SIZE);
-        boolean onlyFirst = wanted.isOfEnd(n);
+        boolean onlyFirst = wanted.seeksLatest(n);
         long candidates = 0;
-        int asked = first;
-        while (asked < end && !(onlyFirst && candidates != 0)) {
-            if (tables.get(asked).file(kind).mayContain(keyHigh)) {
-                candidates |= 1L << (asked - first);
+        int testedEnd = first;
+        while (testedEnd < end && !(onlyFirst && candidates != 0)) {
+            if (tables.get(testedEnd).file(kind).mayContain(keyHigh)) {
+                candidates |= 1L << (testedEnd - first);
             }
-            asked++;
+            testedEnd++;
         }
-        wanted.setCandidates(n, asked, candidates);
+        wanted.setCandidates(n, testedEnd, candidates);
     }
 
     /**
-     * Adds the lines that tell where the entries of a key's own line end, look-up by look-up, since
-     * few tables are left for each.
+     * Queues each candidate's next filter line, which records where the key's entries end. Few
+     * candidates remain per lookup, so the lines are not grouped by table.
      */
     private void addNextFilters(int n, TouchList places) throws IOException {
-        for (long left = wanted.candidates(n); left != 0; left &= left - 1) {
-            IndexFile file = firstOf(n, left).file(wanted.kind(n));
+        for (long remaining = wanted.candidates(n); remaining != 0; remaining &= remaining - 1) {
+            IndexFile file = firstCandidate(n, remaining).file(wanted.kind(n));
             file.addFilterLine(file.filterLineNumber(wanted.keyHigh(n)) + 1, places);
         }
     }
 
     private void addEntries(int n, TouchList places) throws IOException {
-        for (long left = wanted.candidates(n); left != 0; left &= left - 1) {
-            firstOf(n, left).search(wanted.kind(n)).addEntries(wanted.keyHigh(n), places);
+        for (long remaining = wanted.candidates(n); remaining != 0; remaining &= remaining - 1) {
+            firstCandidate(n, remaining)
+                    .search(wanted.kind(n))
+                    .addEntries(wanted.keyHigh(n), places);
         }
     }
 
-    private IndexTable firstOf(int n, long candidates) {
+    private IndexTable firstCandidate(int n, long candidates) {
         return snapshot.tables().get(wanted.firstTable(n) + Long.numberOfTrailingZeros(candidates));
     }
 
@@ -120,7 +122,7 @@ final class IndexPrefetcher {
         CandidateTables candidates =
                 lookups.candidates(
                         snapshot, wanted.firstTable(n), wanted.kind(n), wanted.keyHigh(n));
-        candidates.startWith(wanted.asked(n), wanted.candidates(n));
+        candidates.startWith(wanted.testedEnd(n), wanted.candidates(n));
         if (wanted.kind(n) == IndexKind.EVENT) {
             lookups.findEvent(
                     snapshot,

@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the indexes of a bucket in two steps. The first opens existing ones, which is quick; the
- * second rebuilds missing or bad ones, which takes as long as reading those segments.
+ * Opens a bucket's indexes in two phases. {@link #begin} quickly opens the existing indexes, and
+ * {@link #finish} rebuilds missing or corrupt indexes by scanning their segments.
  *
- * <p>Nothing can be looked up before both are done: a segment whose index is missing may have lost
- * entries, and only reading it tells. For one thread at a time.
+ * <p>No lookup is possible before both phases end, because only a scan shows whether an unindexed
+ * segment has lost entries. Not thread-safe.
  */
 public final class IndexRecovery implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(IndexRecovery.class);
@@ -28,10 +28,10 @@ public final class IndexRecovery implements AutoCloseable {
     private final SegmentEvents frames;
     private final int openSegment;
 
-    /** Tables of the open segment that this start has written, and that have no bookmark yet. */
+    /** Tables of the open segment that were written during this startup and lack a bookmark. */
     private final List<IndexTable> unmarked = new ArrayList<>();
 
-    private boolean canCut = true;
+    private boolean canFlush = true;
     private boolean finished;
 
     private IndexRecovery(
@@ -43,12 +43,11 @@ public final class IndexRecovery implements AutoCloseable {
     }
 
     /**
-     * Takes the first step.
+     * Opens the existing indexes, which is the first phase of recovery.
      *
-     * @param bucketDirectory on the device, holds {@code segments/} and {@code runs/}
-     * @param sealedSegments segments 0 to this, exclusive, have been sealed: their data is complete
-     * @param frames source for indexes that are missing or bad
-     * @throws IOException if a file cannot be read, which does not prove it bad
+     * @param sealedSegments the number of sealed segments, whose data is complete
+     * @param frames source from which missing or corrupt indexes are rebuilt
+     * @throws IOException if a file cannot be read, which does not imply corruption
      */
     public static IndexRecovery begin(
             Device device,
@@ -63,20 +62,20 @@ public final class IndexRecovery implements AutoCloseable {
         return new IndexRecovery(index, tables, frames, sealedSegments);
     }
 
-    /** An empty index for the rest of the open segment after the parts that have tables. */
+    /** Creates an empty index for the remainder of the open segment, after its flushed parts. */
     public OpenIndex beginOpenPart() {
         return new OpenIndex(openSegment, tables.openPart());
     }
 
     /**
-     * Writes the index of the open segment so far, which is too much for the heap: its tables were
-     * lost, or it is of an older release or a backup.
+     * Flushes the open segment's index during a scan, to bound heap use. This is needed if the part
+     * tables were lost, or the segment comes from an older release or a backup.
      *
-     * @param bookmark from which on the frames are yet to be read
-     * @return the index that takes further events: the same one if the disk refuses
+     * @param bookmark supplies the position of the first frame not yet scanned
+     * @return the index for subsequent events; {@code open} itself if the write fails
      */
     public OpenIndex cut(OpenIndex open, Supplier<Bookmark> bookmark) {
-        if (!canCut) return open;
+        if (!canFlush) return open;
         try {
             IndexTable table = index.store().writeUnmarked(open, bookmark.get());
             tables.addOpenPart(table);
@@ -87,17 +86,17 @@ public final class IndexRecovery implements AutoCloseable {
                     "cannot write the index of segment {}; keeping it in memory: {}",
                     openSegment,
                     e.toString());
-            canCut = false;
+            canFlush = false;
             return open;
         }
     }
 
-    /** Deletes the bookmarks after the parts that have tables, so that no start goes on there. */
+    /** Deletes the bookmarks beyond the flushed parts, so that no startup resumes from them. */
     public void forgetLaterParts() throws IOException {
-        index.store().forgetPartsFrom(openSegment, tables.openPart());
+        index.store().deleteBookmarksFrom(openSegment, tables.openPart());
     }
 
-    /** Notes that all frames of the open segment are durable, so that they may have bookmarks. */
+    /** Writes the pending bookmarks. Call once all frames of the open segment are durable. */
     public void onDurable() {
         try {
             for (IndexTable table : unmarked) index.store().mark(table);
@@ -111,17 +110,17 @@ public final class IndexRecovery implements AutoCloseable {
         unmarked.clear();
     }
 
-    /** Approximate number of bytes that the second step reads; 0 if there is nothing to do. */
+    /** Estimates the number of bytes that {@link #finish} reads; 0 if it has nothing to rebuild. */
     public long plannedBytes() throws IOException {
         long bytes = 0;
-        for (IndexTableRecovery.Unindexed unindexed : toRead()) {
-            // A segment without anything to read is work, too.
+        for (IndexTableRecovery.UnindexedPart unindexed : toRead()) {
+            // Count at least one byte, because an empty segment also needs an index.
             bytes += Math.max(1, endOf(unindexed) - unindexed.part().startOffset());
         }
         return bytes;
     }
 
-    private long endOf(IndexTableRecovery.Unindexed unindexed) throws IOException {
+    private long endOf(IndexTableRecovery.UnindexedPart unindexed) throws IOException {
         Part part = unindexed.part();
         Bookmark to = part.to();
         if (to != null) return to.fileOffset();
@@ -129,24 +128,22 @@ public final class IndexRecovery implements AutoCloseable {
         return part.isWhole() ? frames.replayBytes(segment) : frames.dataLengthBytes(segment);
     }
 
-    /** Segments that the second step has to read. */
+    /** Returns the segments that {@link #finish} has to scan. */
     public List<Integer> segmentsToRead() {
-        return toRead().stream().map(IndexTableRecovery.Unindexed::segment).distinct().toList();
+        return toRead().stream().map(IndexTableRecovery.UnindexedPart::segment).distinct().toList();
     }
 
-    private List<IndexTableRecovery.Unindexed> toRead() {
-        return Stream.of(tables.missing(), tables.waiting()).flatMap(List::stream).toList();
+    private List<IndexTableRecovery.UnindexedPart> toRead() {
+        return Stream.of(tables.missing(), tables.deferred()).flatMap(List::stream).toList();
     }
 
     /**
-     * Takes the second step. After a failure another call continues it; after a success it returns
-     * the same index again.
+     * Rebuilds the missing indexes. After a failure, another call resumes the work; after success,
+     * it returns the same index.
      *
-     * @param newest index of the segment that is not sealed, if it has been made already
-     * @param readBytes takes the number of bytes read since its last call; less than 0 if so many
-     *     have to be read again
-     * @throws IOException if a segment cannot be read or an index not be written, or if it was
-     *     cancelled
+     * @param newest index of the open segment, if it has been built already
+     * @param readBytes receives progress in bytes; negative if bytes must be read again
+     * @throws IOException if reading a segment or writing an index fails, or on cancellation
      */
     public BucketIndex finish(@Nullable OpenIndex newest, LongConsumer readBytes)
             throws IOException {
@@ -157,34 +154,34 @@ public final class IndexRecovery implements AutoCloseable {
         while (more) {
             more = tables.rebuildNext(readBytes);
         }
-        List<OpenIndex> inMemory = readWaiting(new ReadProgressCounter(readBytes));
+        List<OpenIndex> inMemory = buildDeferredIndexes(new ReadProgressCounter(readBytes));
         if (newest != null) {
             inMemory.add(newest);
         }
-        index.start(tables.handOver(), inMemory);
+        index.start(tables.takeTables(), inMemory);
         finished = true;
         return index;
     }
 
-    private List<OpenIndex> readWaiting(ReadProgressCounter read) throws IOException {
+    private List<OpenIndex> buildDeferredIndexes(ReadProgressCounter read) throws IOException {
         List<OpenIndex> inMemory = new ArrayList<>();
-        boolean areMade = false;
+        boolean succeeded = false;
         try {
-            for (IndexTableRecovery.Unindexed next : tables.waiting()) {
+            for (IndexTableRecovery.UnindexedPart next : tables.deferred()) {
                 OpenIndex waiting = new OpenIndex(next.segment(), next.part());
                 waiting.seal(index.store().replay(next.segment(), next.part(), waiting, read));
                 inMemory.add(waiting);
             }
-            areMade = true;
+            succeeded = true;
             return inMemory;
         } finally {
-            if (!areMade) {
-                read.takeBack();
+            if (!succeeded) {
+                read.retract();
             }
         }
     }
 
-    /** Cancels the second step, whether or not it has begun. Any thread. */
+    /** Cancels {@link #finish}, whether or not it has started. Thread-safe. */
     public void cancel() {
         index.stopWriting();
     }

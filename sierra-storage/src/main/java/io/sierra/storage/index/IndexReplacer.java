@@ -9,10 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces tables that are in use: by merged ones, and by rebuilt ones if they are bad or stale.
- * These exclude each other, so no file is deleted that a rebuild needs; nothing else waits.
+ * Swaps live index tables for merged tables, or for rebuilt tables if they are corrupt or stale.
+ * Swaps are mutually exclusive, so no file is deleted while a rebuild needs it; lookups do not
+ * wait.
  *
- * <p>A bad run gives way to the indexes of its segments, most of which have to be rebuilt, and is
+ * <p>A corrupt run is replaced by per-segment indexes, most of which must be rebuilt, and is then
  * merged again in the background.
  */
 final class IndexReplacer {
@@ -20,95 +21,94 @@ final class IndexReplacer {
 
     private final IndexTableStore store;
     private final IndexSnapshotManager snapshots;
-    private final ReindexedSegmentTracker renewed;
+    private final ReindexedSegmentTracker reindexed;
 
     IndexReplacer(IndexTableStore store, IndexSnapshotManager snapshots) {
         this.store = store;
         this.snapshots = snapshots;
-        this.renewed = new ReindexedSegmentTracker(store);
+        this.reindexed = new ReindexedSegmentTracker(store);
     }
 
     /**
-     * Puts the table of a segment in the place of its parts. Their bookmarks go first: the segment
-     * may be written again, without erased events, as soon as it has its table.
+     * Replaces a segment's part tables with the joined table. The bookmarks are deleted first,
+     * because compaction may rewrite the segment as soon as it has its own table.
      */
     synchronized void useJoined(IndexTable joined) throws IOException {
         snapshots.merge(store.withoutParts(joined));
     }
 
-    /**
-     * Makes the index of a sealed segment again; in a run it is used when that is written again.
-     */
+    /** Reindexes a compacted segment. A covering run picks up the index when it is rewritten. */
     synchronized void renew(int segment) throws IOException {
         IndexTable fresh = store.renew(segment);
-        renewed.add(segment);
+        reindexed.add(segment);
         snapshots.peek().wholeTables().stream()
                 .filter(table -> table.segments().equals(fresh.segments()))
                 .findFirst()
                 .ifPresentOrElse(stale -> snapshots.repair(stale, List.of(fresh)), fresh::discard);
     }
 
-    /** Segments of a range whose entries in a run are stale. */
+    /** Returns the segments in a range that were reindexed, so that their run entries are stale. */
     synchronized Set<Integer> staleIn(SegmentRange range) throws IOException {
-        renewed.findBeside(snapshots.peek().wholeTables());
-        return renewed.within(range);
+        reindexed.loadFromDisk(snapshots.peek().wholeTables());
+        return reindexed.within(range);
     }
 
-    /** Tables that a merge of these segments has to prefer to its inputs. */
-    synchronized ReindexedSegmentTracker.Held holdRenewed(SegmentRange range) throws IOException {
-        renewed.findBeside(snapshots.peek().wholeTables());
-        return renewed.hold(range);
+    /** Opens the tables of reindexed segments, which override stale entries in a merge. */
+    synchronized ReindexedSegmentTracker.PinnedTables pinReindexed(SegmentRange range)
+            throws IOException {
+        reindexed.loadFromDisk(snapshots.peek().wholeTables());
+        return reindexed.hold(range);
     }
 
-    /** Puts a run in the place of its inputs, which readers of an older snapshot may still read. */
-    synchronized void useRun(IndexTable run, List<IndexTable> inputs, ReindexedSegmentTracker.Held merged)
+    /** Replaces the inputs of a merge with the new run. Older snapshots can still read them. */
+    synchronized void useRun(
+            IndexTable run, List<IndexTable> inputs, ReindexedSegmentTracker.PinnedTables merged)
             throws IOException {
         SegmentRange range = run.segments();
         if (inputs.size() == 1 && !snapshots.peek().tables().containsAll(inputs)) {
-            run.discard(); // the stale one was found bad meanwhile, and their directory was deleted
+            run.discard(); // the input was found corrupt, and the shared directory deleted
             store.deleteRun(range);
             return;
         }
         snapshots.merge(run);
-        renewed.onMerged(range, merged);
+        reindexed.onMerged(range, merged);
         for (IndexTable input : inputs) {
-            if (!input.isOfOneSegment() && !input.segments().equals(range))
+            if (!input.isSingleSegment() && !input.segments().equals(range))
                 store.deleteRun(input.segments());
         }
-        store.deleteSegments(range, renewed::contains);
+        store.deleteSegments(range, reindexed::contains);
     }
 
     /**
-     * Replaces a bad index, unless another thread has done so.
+     * Rebuilds a corrupt index; returns false if another thread has already replaced it.
      *
-     * @return whether it was in use and has been replaced
-     * @throws IOException if that fails, in particular if frames cannot be read
+     * @throws IOException if the rebuild fails, in particular if frames cannot be read
      */
-    synchronized boolean replace(CorruptIndexException bad) throws IOException {
+    synchronized boolean replace(CorruptIndexException corrupt) throws IOException {
         IndexSnapshot snapshot = snapshots.acquire();
         try {
             Optional<IndexTable> table =
-                    snapshot.tables().stream().filter(t -> t.has(bad.seen())).findFirst();
-            int segment = bad.file().firstSegment();
-            boolean isRenewed = bad.file().isOfOneSegment() && renewed.contains(segment);
-            if (table.isEmpty() && !isRenewed) return false;
-            log.warn("rebuilding an index: {}", bad.getMessage());
+                    snapshot.tables().stream().filter(t -> t.has(corrupt.openState())).findFirst();
+            int segment = corrupt.file().firstSegment();
+            boolean isReindexed = corrupt.file().isSingleSegment() && reindexed.contains(segment);
+            if (table.isEmpty() && !isReindexed) return false;
+            log.warn("rebuilding an index: {}", corrupt.getMessage());
             if (table.isPresent()) replace(table.get());
-            else rebuild(segment).discard(); // beside a run
+            else rebuild(segment).discard(); // the segment's own index, kept next to a run
             return true;
         } finally {
             snapshot.release();
         }
     }
 
-    /** Rebuilds the index of these segments, whose files are corrupt. */
+    /** Rebuilds the index of a segment or run whose files are corrupt. */
     synchronized void rebuild(SegmentRange range) throws IOException {
         IndexSnapshot snapshot = snapshots.acquire();
         try {
             for (IndexTable table : snapshot.wholeTables()) {
                 if (table.segments().equals(range)) replace(table);
                 else if (range.length() == 1 && table.segments().contains(range)) {
-                    rebuild(range.first()).discard(); // older releases keep it beside the run
+                    rebuild(range.first()).discard(); // older releases keep it next to the run
                 }
             }
         } finally {
@@ -116,20 +116,20 @@ final class IndexReplacer {
         }
     }
 
-    private void replace(IndexTable bad) throws IOException {
-        int first = bad.segments().first();
-        if (bad.isOfOneSegment()) {
-            snapshots.repair(bad, List.of(store.rebuild(first, bad.part(), _ -> {})));
+    private void replace(IndexTable corrupt) throws IOException {
+        int first = corrupt.segments().first();
+        if (corrupt.isSingleSegment()) {
+            snapshots.repair(corrupt, List.of(store.rebuild(first, corrupt.part(), _ -> {})));
         } else {
-            List<IndexTable> tables = openSegments(bad.segments());
-            // First, since visible tables may be merged to files of the same name.
+            List<IndexTable> tables = openSegments(corrupt.segments());
+            // Delete first: once the tables are visible, a merge may recreate the same files.
             try {
-                store.deleteRun(bad.segments());
+                store.deleteRun(corrupt.segments());
             } catch (IOException | RuntimeException | Error e) {
                 tables.forEach(IndexTable::discard);
                 throw e;
             }
-            snapshots.repair(bad, tables);
+            snapshots.repair(corrupt, tables);
         }
     }
 

@@ -4,13 +4,14 @@ import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Looks things up in a {@link IndexSnapshot}, newest segments first. */
+/** Runs lookups against an {@link IndexSnapshot}, searching the newest segments first. */
 final class IndexSearcher {
-    /** Null except in tests: a count shared by all threads would cost more than a look-up. */
+    /** Null except in tests: a counter shared by all threads would cost more than a lookup. */
     private @Nullable LookupCost cost;
 
-    /** Last number of a series, -1 if it has none. */
-    long last(IndexSnapshot snapshot, IndexKind kind, long keyHigh, long keyLow) throws IOException {
+    /** Returns the last number of a series, or -1 if the series is empty. */
+    long last(IndexSnapshot snapshot, IndexKind kind, long keyHigh, long keyLow)
+            throws IOException {
         for (OpenIndex index : snapshot.open()) {
             long last = index.series(kind).lastNumber(keyHigh, keyLow);
             if (last >= 0) return last;
@@ -24,12 +25,7 @@ final class IndexSearcher {
         return -1;
     }
 
-    /**
-     * Locations of consecutive numbers of a series: of {@code first} and those that follow without
-     * a gap, {@code max} of them at most.
-     *
-     * @return their number
-     */
+    /** Locates up to {@code max} consecutive numbers from {@code first}; returns the count. */
     int locate(
             IndexSnapshot snapshot,
             IndexKind kind,
@@ -61,11 +57,7 @@ final class IndexSearcher {
         return count;
     }
 
-    /**
-     * The largest number of a series up to this one, -1 if it has none.
-     *
-     * @param found takes its details
-     */
+    /** Returns the highest number at or below {@code number}, or -1, and fills {@code found}. */
     long lastUpTo(
             IndexSnapshot snapshot,
             IndexKind kind,
@@ -78,7 +70,7 @@ final class IndexSearcher {
         return lastUpTo(snapshot, kind, keyHigh, keyLow, number, found, candidates);
     }
 
-    /** Finds the same with given tables that may have the key. */
+    /** Returns the highest number at or below {@code number}, searching only candidate tables. */
     long lastUpTo(
             IndexSnapshot snapshot,
             IndexKind kind,
@@ -102,13 +94,13 @@ final class IndexSearcher {
         return -1;
     }
 
-    /** The smallest number of a series from this one on, -1 if it has none. Asks all tables. */
+    /** Returns the lowest number at or above {@code number}, or -1. Searches all tables. */
     long firstFrom(IndexSnapshot snapshot, IndexKind kind, long keyHigh, long keyLow, long number)
             throws IOException {
         long first = -1;
         for (OpenIndex index : snapshot.open()) {
             long found = index.series(kind).firstNumberFrom(keyHigh, keyLow, number);
-            if (found >= 0) first = found; // older ones have smaller numbers
+            if (found >= 0) first = found; // older indexes come later and hold lower numbers
         }
         CandidateTables candidates = candidates(snapshot, kind, keyHigh);
         while (candidates.next()) {
@@ -119,16 +111,18 @@ final class IndexSearcher {
         return first;
     }
 
-    /** Shows the locations of a hash, newest first, until one is taken. */
+    /** Offers a hash's locations to the predicate, newest first; true if one is accepted. */
     boolean findEvent(IndexSnapshot snapshot, long hash, LocationPredicate candidate)
             throws IOException {
         CandidateTables candidates = candidates(snapshot, IndexKind.EVENT, hash);
         return findEvent(snapshot, hash, candidates, candidate);
     }
 
-    /** Does the same with given tables that may have the hash. */
     boolean findEvent(
-            IndexSnapshot snapshot, long hash, CandidateTables candidates, LocationPredicate candidate)
+            IndexSnapshot snapshot,
+            long hash,
+            CandidateTables candidates,
+            LocationPredicate candidate)
             throws IOException {
         for (OpenIndex index : snapshot.open()) {
             if (findEvent(index, hash, candidate)) return true;
@@ -139,7 +133,7 @@ final class IndexSearcher {
         return false;
     }
 
-    /** Counts from here on, for a test with one thread. */
+    /** Starts counting the cost of lookups. For single-threaded tests. */
     LookupCost count() {
         LookupCost fresh = new LookupCost();
         cost = fresh;
@@ -169,7 +163,7 @@ final class IndexSearcher {
         return candidates(snapshot, snapshot.tablesWithout(kind, hash), kind, hash);
     }
 
-    /** Candidates among the tables from this one on. */
+    /** Returns the candidate tables for a hash, skipping the {@code from} newest tables. */
     CandidateTables candidates(IndexSnapshot snapshot, int from, IndexKind kind, long hash) {
         return new CandidateTables(snapshot.tables(), from, kind, hash, cost);
     }

@@ -4,30 +4,24 @@ import io.sierra.storage.concurrent.RefCounted;
 import java.util.List;
 
 /**
- * The indexes that a reader looks into: an immutable list that is replaced as a whole.
+ * An immutable, reference-counted view of a bucket's indexes, managed by {@link
+ * IndexSnapshotManager}.
  *
  * <p>Each reader holds a reference, and the current snapshot has one more. The last release also
- * releases the tables, so no table is unmapped under a reader.
- *
- * @see Snapshots
+ * releases the tables, so no table is unmapped while it is being read.
  */
 final class IndexSnapshot extends RefCounted {
-    /** Fewest tables for which the two lines of {@link RecentStreamFilter} are quicker than theirs. */
+    /** Below this many covered tables, probing each table is faster than the shared filter. */
     private static final int MIN_RECENT_TABLES = 3;
 
     private final List<OpenIndex> open;
     private final List<IndexTable> tables;
     private final RecentStreamFilter recent;
 
-    /** Number of the newest tables that {@link #recent} is asked for. */
+    /** Number of newest tables that can be skipped if {@link #recent} excludes a stream. */
     private final int recentTables;
 
-    /**
-     * Creates the next current snapshot.
-     *
-     * @param open newest first, all newer than the tables
-     * @param tables newest first, without a gap or overlap
-     */
+    /** Creates a snapshot. Both lists are newest first, without gaps; {@code open} is newer. */
     IndexSnapshot(List<OpenIndex> open, List<IndexTable> tables, RecentStreamFilter recent) {
         super(1);
         this.open = List.copyOf(open);
@@ -38,7 +32,7 @@ final class IndexSnapshot extends RefCounted {
         this.tables.forEach(IndexTable::retain);
     }
 
-    /** Number of sealed indexes that are in memory only. */
+    /** Returns the number of sealed indexes that have not been flushed yet. */
     int pendingSeals() {
         return (int) open.stream().filter(OpenIndex::isSealed).count();
     }
@@ -47,12 +41,12 @@ final class IndexSnapshot extends RefCounted {
         return recent;
     }
 
-    /** Number of the newest tables that cannot have a key. */
+    /** Returns the number of newest tables that certainly do not contain a key. */
     int tablesWithout(IndexKind kind, long keyHigh) {
         return isFiltered(kind) && !recent.mayContain(keyHigh) ? recentTables : 0;
     }
 
-    /** Reads the places that {@link #tablesWithout} will. */
+    /** Loads the filter lines that {@link #tablesWithout} will read into the CPU cache. */
     long touchRecent(IndexKind kind, long keyHigh) {
         return isFiltered(kind) ? recent.touch(keyHigh) : 0;
     }
@@ -61,12 +55,12 @@ final class IndexSnapshot extends RefCounted {
         return kind == IndexKind.STREAM && recentTables > 0;
     }
 
-    /** The oldest tables, up to the first one of a part; in ascending order. */
+    /** Returns the tables in ascending order, stopping before the first part table. */
     List<IndexTable> wholeTables() {
         return tables.reversed().stream().takeWhile(table -> !table.isPart()).toList();
     }
 
-    /** {@link Part#position} up to which there are tables, exclusive. */
+    /** Returns the exclusive {@link Part#position} at which the tables end. */
     long tablesEnd() {
         return tables.isEmpty() ? 0 : tables.getFirst().endPosition();
     }
@@ -79,13 +73,12 @@ final class IndexSnapshot extends RefCounted {
         return tables;
     }
 
-    /** Exclusive end of the segments that it has. */
+    /** Returns the number after the newest segment in this snapshot. */
     int segmentEnd() {
         if (!open.isEmpty()) return open.getFirst().segmentNumber() + 1;
         return tables.isEmpty() ? 0 : tables.getFirst().segments().last() + 1;
     }
 
-    /** Releases a reference. */
     void release() {
         if (releaseReference()) tables.forEach(IndexTable::release);
     }

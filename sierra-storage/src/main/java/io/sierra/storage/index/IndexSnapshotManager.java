@@ -9,23 +9,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current {@link IndexSnapshot}. Readers take it without a lock; replacements exclude each other for
- * as long as it takes to copy a list.
+ * Publishes the current {@link IndexSnapshot}. Readers acquire it without a lock. Updates are
+ * serialized, and hold the lock only while they copy a list.
  */
 final class IndexSnapshotManager {
     private static final Comparator<IndexTable> NEWEST_FIRST =
             Comparator.comparingLong(IndexTable::position).reversed();
 
     @Published
-    private volatile IndexSnapshot current = new IndexSnapshot(List.of(), List.of(), RecentStreamFilter.NONE);
+    private volatile IndexSnapshot current =
+            new IndexSnapshot(List.of(), List.of(), RecentStreamFilter.NONE);
 
     @Published private volatile boolean closed;
 
-    /**
-     * The current snapshot, which the caller must release.
-     *
-     * @throws IOException if the index is closed
-     */
+    /** Returns the current snapshot, which the caller must release. Throws if closed. */
     IndexSnapshot acquire() throws IOException {
         while (!closed) {
             IndexSnapshot snapshot = current;
@@ -35,17 +32,17 @@ final class IndexSnapshotManager {
         throw new IOException("the store is closed");
     }
 
-    /** Starts with the tables that were found. */
+    /** Publishes the tables that recovery found. */
     synchronized void start(List<IndexTable> tables) {
         replace(List.of(), tables.stream().sorted(NEWEST_FIRST).toList(), tables);
     }
 
-    /** The current snapshot, without a reference: its files must not be read. */
+    /** Returns the current snapshot without retaining it, so its files must not be read. */
     IndexSnapshot peek() {
         return current;
     }
 
-    /** Adds the index of the next segment, or of the next part of the last one. */
+    /** Adds the in-memory index of the next segment, or of the last segment's next part. */
     synchronized void add(OpenIndex index) {
         int expected = current.segmentEnd() - (index.part().number() == 0 ? 0 : 1);
         if (index.segmentNumber() != expected) {
@@ -57,20 +54,16 @@ final class IndexSnapshotManager {
         replace(open, current.tables(), List.of());
     }
 
-    /**
-     * Replaces an index in memory by the table that was made from it.
-     *
-     * @param half of the filter that has got its streams
-     */
-    synchronized void seal(OpenIndex index, IndexTable table, RecentStreamFilter.Half half) {
+    /** Replaces an in-memory index with its flushed table, whose streams are in {@code half}. */
+    synchronized void seal(OpenIndex index, IndexTable table, RecentStreamFilter.FilterHalf half) {
         List<OpenIndex> open = new ArrayList<>(current.open());
         open.remove(index);
         List<IndexTable> fresh = List.of(table);
         replace(open, with(_ -> false, fresh), fresh, current.recent().with(half));
     }
 
-    /** Lets the filter cover the tables before its first half, unless it has two by now. */
-    synchronized void cover(RecentStreamFilter.Half older) {
+    /** Installs the older half of the stream filter, unless the filter already has both halves. */
+    synchronized void cover(RecentStreamFilter.FilterHalf older) {
         RecentStreamFilter recent = current.recent();
         if (recent.older() == null) {
             replace(
@@ -81,30 +74,25 @@ final class IndexSnapshotManager {
         }
     }
 
-    /** Replaces all tables in the range of a merged one by that. */
+    /** Replaces all tables within the range of a merged table with the merged table. */
     synchronized void merge(IndexTable merged) {
         List<IndexTable> fresh = List.of(merged);
         replace(current.open(), with(t -> merged.segments().contains(t.segments()), fresh), fresh);
     }
 
-    /**
-     * Replaces a bad table by others, unless it is no longer in use.
-     *
-     * @param replacement new ones that cover the same segments; discarded if not needed
-     */
-    synchronized void repair(IndexTable bad, List<IndexTable> replacement) {
-        if (!closed && current.tables().contains(bad)) {
-            replace(current.open(), with(bad::equals, replacement), replacement);
+    /** Swaps a table for rebuilt tables of the same range, or discards those if it is obsolete. */
+    synchronized void repair(IndexTable replaced, List<IndexTable> replacement) {
+        if (!closed && current.tables().contains(replaced)) {
+            replace(current.open(), with(replaced::equals, replacement), replacement);
         } else {
             replacement.forEach(IndexTable::discard);
         }
     }
 
-    /** Current state of the indexes. */
     IndexStatus status(long rebuilds, @Nullable String lastError, boolean areMergesLate) {
         IndexSnapshot now = current;
         long bytes = now.open().stream().mapToLong(OpenIndex::memoryBytes).sum();
-        int runs = (int) now.tables().stream().filter(t -> !t.isOfOneSegment()).count();
+        int runs = (int) now.tables().stream().filter(t -> !t.isSingleSegment()).count();
         int parts = (int) now.tables().stream().filter(IndexTable::isPart).count();
         return new IndexStatus(
                 now.pendingSeals(),
@@ -118,15 +106,14 @@ final class IndexSnapshotManager {
                 areMergesLate);
     }
 
-    /** Admits no more readers. */
+    /** Rejects further readers and releases the current snapshot. */
     synchronized void close() {
         if (closed) return;
         closed = true;
         current.release();
     }
 
-    private List<IndexTable> with(
-            Predicate<IndexTable> isReplaced, List<IndexTable> replacement) {
+    private List<IndexTable> with(Predicate<IndexTable> isReplaced, List<IndexTable> replacement) {
         List<IndexTable> next = new ArrayList<>(current.tables());
         next.removeIf(isReplaced);
         next.addAll(replacement);

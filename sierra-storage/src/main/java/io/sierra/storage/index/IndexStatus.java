@@ -3,19 +3,17 @@ package io.sierra.storage.index;
 import org.jspecify.annotations.Nullable;
 
 /**
- * State of a bucket's indexes.
+ * Statistics of a bucket's indexes.
  *
- * @param pendingSeals sealed segments, or parts, whose index is still in memory only; while there
- *     are many, segments should not be rolled over
- * @param openIndexes indexes in memory, pending ones included
- * @param openMemoryBytes their approximate size
- * @param segmentTables sealed segments that no run covers
- * @param runs merged indexes
- * @param rebuilds indexes rebuilt since the start because they were missing or bad
- * @param lastError last failure in the background, null once that work has succeeded
- * @param parts tables of parts of segments, which are joined when their segment has ended
- * @param areMergesLate whether so many tables or files of the catalogue wait to be merged that
- *     merges do not rest any more
+ * @param pendingSeals sealed indexes not yet flushed; segment rolls should wait if there are many
+ * @param openIndexes number of in-memory indexes, including those waiting for a flush
+ * @param openMemoryBytes approximate heap size of the in-memory indexes
+ * @param segmentTables number of sealed segments that no run covers
+ * @param runs number of merged indexes
+ * @param rebuilds number of missing or corrupt indexes rebuilt since startup
+ * @param lastError last background failure, or null once that work has succeeded
+ * @param parts number of part tables, which are joined after their segment is sealed
+ * @param areMergesLate true if the index or catalogue merge backlog has disabled throttling
  */
 public record IndexStatus(
         int pendingSeals,
@@ -27,7 +25,7 @@ public record IndexStatus(
         @Nullable String lastError,
         int parts,
         boolean areMergesLate) {
-    /** Indexes without parts, whose merges keep up. */
+    /** Creates a status with no part tables and no merge backlog. */
     public IndexStatus(
             int pendingSeals,
             int openIndexes,

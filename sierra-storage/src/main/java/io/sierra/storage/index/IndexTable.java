@@ -8,10 +8,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The three index files of a {@link Part}, a segment or a run, leased as long as a {@link IndexSnapshot}
- * has them.
- *
- * <p>Each snapshot holds one reference. The release of the last one ends the leases.
+ * The three memory-mapped index files of a {@link Part}, a segment or a run. Each {@link
+ * IndexSnapshot} that contains the table holds one reference, and the last release closes the
+ * files' leases.
  */
 final class IndexTable {
     private final SegmentRange segments;
@@ -39,10 +38,10 @@ final class IndexTable {
     }
 
     /**
-     * Leases the files.
+     * Opens and maps the table's files.
      *
-     * @throws CorruptIndexException if one is missing or bad
-     * @throws IOException if one cannot be opened, which does not prove it bad
+     * @throws CorruptIndexException if a file is missing or corrupt
+     * @throws IOException if a file cannot be opened, which does not imply corruption
      */
     static IndexTable open(MappingCache mappings, String bucketDirectory, SegmentRange segments)
             throws IOException {
@@ -63,12 +62,12 @@ final class IndexTable {
         return !part.isWhole();
     }
 
-    /** {@link Part#position} of its beginning. */
+    /** Returns the {@link Part#position} at which this table starts. */
     long position() {
         return Part.position(segments.first(), part.number());
     }
 
-    /** {@link Part#position} of what comes after it. */
+    /** Returns the {@link Part#position} at which the next table starts. */
     long endPosition() {
         return part.isLast() ? Part.position(segments.last() + 1, 0) : position() + 1;
     }
@@ -77,8 +76,8 @@ final class IndexTable {
         return segments;
     }
 
-    /** Whether it is the index of one segment, or of a part of it, and not a run. */
-    boolean isOfOneSegment() {
+    /** Returns true if the table indexes one segment or part, and false for a run. */
+    boolean isSingleSegment() {
         return segments.length() == 1;
     }
 
@@ -98,41 +97,39 @@ final class IndexTable {
         return kind == IndexKind.EVENT ? events.search() : series(kind).search();
     }
 
-    /** End of the frames that it was made from; 0 for a run. */
+    /** Returns the file offset at which the indexed frames end; 0 for a run. */
     long dataLengthBytes() {
         return events.file().header().dataLengthBytes();
     }
 
-    /** Length of its three files. */
+    /** Returns the total size of the three files. */
     long lengthBytes() {
         return leases.stream().mapToLong(lease -> lease.segment().byteSize()).sum();
     }
 
-    /** Whether one of its files is in this state. */
+    /** Returns true if {@code state} belongs to one of this table's open files. */
     boolean has(VerifiedBlockSet state) {
         return events.file().state() == state
                 || partitions.file().state() == state
                 || streams.file().state() == state;
     }
 
-    /** See {@link IndexFile#forgetVerified}. */
-    void forgetVerified() {
+    void resetVerification() {
         for (IndexKind kind : IndexKind.values()) {
-            file(kind).forgetVerified();
+            file(kind).resetVerification();
         }
     }
 
-    /** Takes a reference for a snapshot, while another one holds it or before the first one. */
+    /** Adds a reference for a snapshot. Must not be called after the last release. */
     void retain() {
         references.incrementAndGet();
     }
 
-    /** Releases a reference. */
     void release() {
         if (references.decrementAndGet() == 0) returnLeases();
     }
 
-    /** Releases the files of a table that never got into a snapshot. */
+    /** Releases the files of a table that was never added to a snapshot. */
     void discard() {
         assert references.get() == 0;
         returnLeases();
@@ -153,6 +150,7 @@ final class IndexTable {
                         part.fileNumber());
         Lease lease = id.lease(mappings);
         leases.add(lease);
-        return IndexFile.open(id, lease.segment(), new VerifiedBlockSet(lease.segment().byteSize()));
+        return IndexFile.open(
+                id, lease.segment(), new VerifiedBlockSet(lease.segment().byteSize()));
     }
 }

@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The tables that a bucket has on disk, for readers beside a server, which may merge them. */
+/** Finds a segment's index tables on disk, while a running server may be merging them. */
 final class IndexTableLocator {
-    /** Looks for a segment's table: a server may move it from one place to the next. */
+    /** Number of attempts to find a table, which a concurrent merge may move into a run. */
     private static final int ATTEMPTS = 3;
 
     private IndexTableLocator() {}
 
-    /** Opens what {@link #open} does, else the tables of all its parts; none if one is missing. */
+    /** Like {@link #open}, but falls back to the part tables; empty if any part is missing. */
     static List<IndexTable> openWholeOrParts(
             Device device, MappingCache mappings, String bucketDirectory, int segment)
             throws IOException {
@@ -29,32 +29,32 @@ final class IndexTableLocator {
                 if (part.isLast()) return tables;
             }
         } catch (CorruptIndexException _) {
-            // joined since
+            // the parts have been joined in the meantime
         }
         tables.forEach(IndexTable::discard);
         whole = open(device, mappings, bucketDirectory, segment);
         return whole == null ? List.of() : List.of(whole);
     }
 
-    /** Opens the longest whole run that covers a segment, else its own table; null without any. */
+    /** Opens the longest complete run that covers a segment, else its own table, else null. */
     static @Nullable IndexTable open(
             Device device, MappingCache mappings, String bucketDirectory, int segment)
             throws IOException {
         List<SegmentRange> tried = List.of();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            List<SegmentRange> places =
+            List<SegmentRange> candidates =
                     new ArrayList<>(IndexPaths.listRuns(device, bucketDirectory));
-            places.removeIf(run -> !run.contains(segment));
-            places.add(new SegmentRange(segment, segment));
-            if (places.equals(tried)) break;
-            for (SegmentRange place : places) {
+            candidates.removeIf(run -> !run.contains(segment));
+            candidates.add(new SegmentRange(segment, segment));
+            if (candidates.equals(tried)) break;
+            for (SegmentRange candidate : candidates) {
                 try {
-                    return IndexTable.open(mappings, bucketDirectory, place);
+                    return IndexTable.open(mappings, bucketDirectory, candidate);
                 } catch (CorruptIndexException _) {
-                    // not finished yet, or deleted since
+                    // the table is still being written, or has just been deleted
                 }
             }
-            tried = places;
+            tried = candidates;
         }
         return null;
     }

@@ -12,48 +12,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the tables to start with, whatever an earlier process left: the largest runs that are
- * whole, the indexes of segments that none of these covers, and else those of their parts.
- * docs/internals/recovery.md#missing-or-invalid-files has the rules.
+ * Selects the index tables to use at startup: the largest complete runs, then the tables of
+ * segments that no run covers, then part tables. See
+ * docs/internals/recovery.md#missing-or-invalid-files for the rules.
  */
 final class IndexTableRecovery {
     private static final Logger log = LoggerFactory.getLogger(IndexTableRecovery.class);
 
-    /** Sealed segments whose indexes may be in memory at the start. */
-    private static final int MAX_WAITING = 8;
+    /** Maximum number of sealed segments whose indexes may be kept in memory at startup. */
+    private static final int MAX_DEFERRED_SEGMENTS = 8;
 
-    /** Events that a start may take into memory at once. */
+    /** Maximum number of events that startup may index in memory at one time. */
     private static final int MAX_IN_MEMORY = 400_000;
 
     private final IndexTableStore store;
     private final int sealedSegments;
     private final List<IndexTable> tables = new ArrayList<>();
 
-    /** Indexes that have to be rebuilt, in ascending order. */
-    private final Deque<Unindexed> missing = new ArrayDeque<>();
+    /** Indexes that must be rebuilt, in ascending order. */
+    private final Deque<UnindexedPart> missing = new ArrayDeque<>();
 
-    /** The rest of the open segment after the parts that have tables. */
+    /** The remainder of the open segment, after its flushed parts. */
     private Part openPart = Part.WHOLE;
 
-    /** Runs that prove the loss of the last segment, until other indexes do. */
-    private final List<SegmentRange> ofLostSegments = new ArrayList<>();
+    /** Runs that cover a missing last segment, kept as evidence until other indexes are rebuilt. */
+    private final List<SegmentRange> runsOfLostSegments = new ArrayList<>();
 
-    /** A segment, or a part of it, that has no table. */
-    record Unindexed(int segment, Part part) {}
+    /** A segment, or part of a segment, that has no index table. */
+    record UnindexedPart(int segment, Part part) {}
 
-    /** First of the newest few segments whose indexes are to be in memory only. */
-    private int firstWaiting;
+    /** First of the newest segments whose index cannot be written yet and stays in memory. */
+    private int firstDeferred;
 
-    /** The rest of that segment after the parts that have tables. */
-    private Part waitingPart = Part.WHOLE;
+    /** The remainder of segment {@link #firstDeferred}, after its flushed parts. */
+    private Part deferredPart = Part.WHOLE;
 
     private IndexTableRecovery(IndexTableStore store, int sealedSegments) {
         this.store = store;
         this.sealedSegments = sealedSegments;
-        this.firstWaiting = sealedSegments;
+        this.firstDeferred = sealedSegments;
     }
 
-    /** Opens the existing indexes. The rest is {@link #missing}, or must {@link #waiting wait}. */
+    /** Opens the existing tables, and marks the others {@link #missing} or {@link #deferred}. */
     static IndexTableRecovery begin(IndexTableStore store, int sealedSegments) throws IOException {
         IndexTableRecovery recovery = new IndexTableRecovery(store, sealedSegments);
         try {
@@ -68,12 +68,10 @@ final class IndexTableRecovery {
         }
     }
 
-    /** Indexes that have to be rebuilt. */
-    List<Unindexed> missing() {
+    List<UnindexedPart> missing() {
         return List.copyOf(missing);
     }
 
-    /** The rest of the open segment after the parts that have tables. */
     Part openPart() {
         return openPart;
     }
@@ -85,83 +83,82 @@ final class IndexTableRecovery {
     }
 
     /**
-     * Indexes that cannot be written, and are in memory until they can, with all later ones: those
-     * in files must be older.
+     * Returns the first index that cannot be written yet and all later indexes. They all stay in
+     * memory, because every table on disk must be older than every in-memory index.
      */
-    List<Unindexed> waiting() {
-        List<Unindexed> waiting = new ArrayList<>();
-        for (int segment = firstWaiting; segment < sealedSegments; segment++) {
-            waiting.add(new Unindexed(segment, segment == firstWaiting ? waitingPart : Part.WHOLE));
+    List<UnindexedPart> deferred() {
+        List<UnindexedPart> deferred = new ArrayList<>();
+        for (int segment = firstDeferred; segment < sealedSegments; segment++) {
+            deferred.add(
+                    new UnindexedPart(
+                            segment, segment == firstDeferred ? deferredPart : Part.WHOLE));
         }
         tables.stream()
-                .filter(table -> table.segments().first() == sealedSegments && isWaiting(table))
-                .forEach(table -> waiting.add(new Unindexed(sealedSegments, table.part())));
-        return waiting;
+                .filter(table -> table.segments().first() == sealedSegments && isDeferred(table))
+                .forEach(table -> deferred.add(new UnindexedPart(sealedSegments, table.part())));
+        return deferred;
     }
 
-    private boolean isWaiting(IndexTable table) {
-        return firstWaiting < sealedSegments && table.segments().first() > firstWaiting;
+    private boolean isDeferred(IndexTable table) {
+        return firstDeferred < sealedSegments && table.segments().first() > firstDeferred;
     }
 
-    /** Hands over the opened and rebuilt tables: all but the {@link #waiting} ones. */
-    List<IndexTable> handOver() {
-        List<IndexTable> all = tables.stream().filter(table -> !isWaiting(table)).toList();
+    /** Transfers ownership of all opened and rebuilt tables, except the {@link #deferred} ones. */
+    List<IndexTable> takeTables() {
+        List<IndexTable> all = tables.stream().filter(table -> !isDeferred(table)).toList();
         tables.removeAll(all);
         discard();
         return all;
     }
 
     /**
-     * Rebuilds the first of the missing indexes; false if there is none. After a failure the same
-     * may be tried again.
+     * Rebuilds the next missing index; returns false if none is left. May be retried on failure.
      *
-     * @param readBytes takes the number of bytes read since its last call; less than 0 if so many
-     *     have to be read again
+     * @param readBytes receives progress in bytes; negative if bytes must be read again
      */
     boolean rebuildNext(LongConsumer readBytes) throws IOException {
-        Unindexed next = missing.peek();
+        UnindexedPart next = missing.peek();
         if (next == null) {
-            for (SegmentRange run : ofLostSegments) store.deleteRun(run);
+            for (SegmentRange run : runsOfLostSegments) store.deleteRun(run);
             return false;
         }
         ReadProgressCounter read = new ReadProgressCounter(readBytes);
-        boolean isMade = false;
+        boolean succeeded = false;
         try {
             tables.add(rebuild(next, read));
-            isMade = true;
+            succeeded = true;
         } catch (IOException e) {
-            if (store.isCancelled() || !canWait(next)) {
+            if (store.isCancelled() || !canDefer(next)) {
                 throw e;
             }
-            letWait(next, e);
+            deferFrom(next, e);
         } finally {
-            if (!isMade) {
-                read.takeBack();
+            if (!succeeded) {
+                read.retract();
             }
         }
         missing.poll();
         return true;
     }
 
-    private IndexTable rebuild(Unindexed index, LongConsumer readBytes) throws IOException {
-        store.forgetPartsFrom(index.segment(), index.part());
+    private IndexTable rebuild(UnindexedPart index, LongConsumer readBytes) throws IOException {
+        store.deleteBookmarksFrom(index.segment(), index.part());
         IndexTable table = store.rebuild(index.segment(), index.part(), readBytes);
         return table.isPart() ? store.marked(table) : table;
     }
 
-    /** Releases all tables. */
     void discard() {
         tables.forEach(IndexTable::discard);
         tables.clear();
     }
 
-    /** Opens the index of a segment, rebuilt if it is missing or bad. */
+    /** Opens a segment's index, rebuilding it if it is missing or corrupt. */
     static IndexTable openOrRebuild(IndexTableStore store, int segment) throws IOException {
         store.deleteTemporaries(segment);
         try {
             return store.openSegment(segment);
         } catch (CorruptIndexException e) {
-            noteMissing(e);
+            logMissing(e);
             return store.rebuild(segment, Part.WHOLE, _ -> {});
         }
     }
@@ -169,7 +166,7 @@ final class IndexTableRecovery {
     private void openRuns() throws IOException {
         for (SegmentRange run : store.listRuns()) {
             if (run.last() >= sealedSegments) {
-                ofLostSegments.add(run);
+                runsOfLostSegments.add(run);
             } else if (isCovered(run)) {
                 store.deleteRun(run);
             } else {
@@ -194,17 +191,17 @@ final class IndexTableRecovery {
     }
 
     private void openSegments() throws IOException {
-        for (int segment = 0; segment < firstWaiting; segment++) {
+        for (int segment = 0; segment < firstDeferred; segment++) {
             if (!isCovered(new SegmentRange(segment, segment))) {
                 try {
                     store.deleteTemporaries(segment);
                     openSegment(segment);
                 } catch (IOException e) {
-                    Unindexed whole = new Unindexed(segment, Part.WHOLE);
-                    if (canWait(whole)) {
-                        letWait(whole, e);
+                    UnindexedPart whole = new UnindexedPart(segment, Part.WHOLE);
+                    if (canDefer(whole)) {
+                        deferFrom(whole, e);
                     } else {
-                        noteMissing(e);
+                        logMissing(e);
                         missing.add(whole);
                     }
                 }
@@ -218,8 +215,8 @@ final class IndexTableRecovery {
         } catch (CorruptIndexException e) {
             Part rest = openParts(segment);
             if (rest != null) {
-                noteMissing(e);
-                missing.add(new Unindexed(segment, rest));
+                logMissing(e);
+                missing.add(new UnindexedPart(segment, rest));
             }
             return;
         }
@@ -233,7 +230,7 @@ final class IndexTableRecovery {
         }
     }
 
-    /** Opens the tables of a segment's parts, and returns the rest of it; null if there is none. */
+    /** Opens a segment's part tables, and returns the unindexed remainder, or null if none. */
     private @Nullable Part openParts(int segment) throws IOException {
         List<IndexTable> parts = store.openParts(segment);
         if (parts.isEmpty()) return Part.WHOLE;
@@ -242,36 +239,36 @@ final class IndexTableRecovery {
         if (rest != null
                 && segment < sealedSegments
                 && store.eventsBetween(segment, rest, segment + 1) > MAX_IN_MEMORY) {
-            parts.forEach(IndexTable::discard); // a whole segment is rebuilt with little memory
+            parts.forEach(IndexTable::discard); // only a whole-segment rebuild can spill to disk
             return Part.WHOLE;
         }
         tables.addAll(parts);
         return rest;
     }
 
-    /** Logs no warning: a crash before the files were written leaves a missing index. */
-    private static void noteMissing(IOException e) {
+    /** Logs at info level, because a missing index is normal after a crash. */
+    private static void logMissing(IOException e) {
         log.info("the index of a segment must be rebuilt: {}", e.getMessage());
     }
 
-    /** Whether the index is one of the newest few, which fit into memory if the disk is full. */
-    private boolean canWait(Unindexed first) {
+    /** Returns true if this index and all later ones are small enough to keep in memory. */
+    private boolean canDefer(UnindexedPart first) {
         int segment = first.segment();
-        return sealedSegments - segment <= MAX_WAITING
+        return sealedSegments - segment <= MAX_DEFERRED_SEGMENTS
                 && store.eventsBetween(segment, first.part(), sealedSegments) <= MAX_IN_MEMORY
                 && tables.stream()
                         .allMatch(table ->
-                                table.isOfOneSegment() || table.segments().last() < segment);
+                                table.isSingleSegment() || table.segments().last() < segment);
     }
 
-    /** Keeps an index in memory, and all later ones. */
-    private void letWait(Unindexed first, IOException reason) {
+    /** Keeps an index that cannot be written, and all later indexes, in memory. */
+    private void deferFrom(UnindexedPart first, IOException reason) {
         log.warn(
                 "cannot write the index of segment {} yet; keeping it in memory: {}",
                 first.segment(),
                 reason.getMessage());
-        firstWaiting = first.segment();
-        waitingPart = first.part();
-        missing.removeIf(index -> index.segment() > firstWaiting);
+        firstDeferred = first.segment();
+        deferredPart = first.part();
+        missing.removeIf(index -> index.segment() > firstDeferred);
     }
 }

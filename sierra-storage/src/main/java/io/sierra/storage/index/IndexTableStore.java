@@ -16,37 +16,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes, opens and deletes the index files of one bucket. Two threads never write the same files:
- * new tables belong to the sealing thread, merged ones to whom {@link MergeLanes} has given their
- * segments, and {@link IndexReplacer} has a lock.
+ * Writes, opens and deletes the index files of one bucket. No two threads write the same files: the
+ * flush thread owns new tables, a merge owns the segments that it has claimed in {@link
+ * MergeLanes}, and {@link IndexReplacer} holds a lock.
  *
  * <pre>
- * table      order on disk
- * part       old bookmarks from its number on go; its files; its bookmark
- * segment    its files; those of its parts go; then it is used
- * run        its files, read back; then it is used; the tables in it go
- * renewed    each of its files takes the name of the stale one, which may be used as well
+ * table      order of steps
+ * part       delete bookmarks from this part on; write the files; write the bookmark
+ * segment    write the files; delete the part files; publish
+ * run        write the files and read them back; publish; delete the input tables
+ * reindexed  rename each file over the stale file; either version is usable
  * </pre>
  */
 final class IndexTableStore {
-    /** Multiple of its inputs for which the disk must have room before a merge that can wait. */
-    private static final int ROOM_FOR_MERGES_THAT_CAN_WAIT = 8;
+    /** An optional merge requires this multiple of its input size in free disk space. */
+    private static final int IDLE_MERGE_FREE_SPACE_FACTOR = 8;
 
-    /** Events that a rebuild keeps on the heap; a segment with more is indexed in parts. */
-    private static final int MAX_REBUILT_AT_ONCE = 100_000;
+    /** Maximum number of events that a rebuild keeps on the heap before it spills a part. */
+    private static final int MAX_REBUILD_HEAP_EVENTS = 100_000;
 
     private final Device device;
     private final MappingCache mappings;
     private final String bucketDirectory;
     private final SegmentEvents frames;
     private final BooleanSupplier cancelled;
-    private final AtomicLong rebuilds = new AtomicLong();
+    private final AtomicLong rebuildCount = new AtomicLong();
 
-    /**
-     * Creates a store for the index files of a bucket.
-     *
-     * @param cancelled whether no more is to be written
-     */
     IndexTableStore(
             Device device,
             MappingCache mappings,
@@ -60,28 +55,24 @@ final class IndexTableStore {
         this.cancelled = cancelled;
     }
 
-    /** Opens the existing files. */
     IndexTable open(SegmentRange range) throws IOException {
         return IndexTable.open(mappings, bucketDirectory, range);
     }
 
-    /** Opens files that were just written, perhaps in the place of mapped ones. */
+    /** Opens newly written files, invalidating cached mappings of any files that they replaced. */
     private IndexTable openNew(SegmentRange range, Part part) throws IOException {
         device.syncDirectory(directory(range));
-        forgetMappings(range, part.fileNumber());
+        invalidateMappings(range, part.fileNumber());
         return IndexTable.open(mappings, bucketDirectory, range, part);
     }
 
-    private void forgetMappings(SegmentRange range, int part) {
+    private void invalidateMappings(SegmentRange range, int part) {
         for (IndexKind kind : IndexKind.values()) {
             mappings.invalidate(fileOf(range, part, kind).path());
         }
     }
 
-    /**
-     * Opens the tables of a segment's first parts, as far as they are whole and the segment can be
-     * read on after them.
-     */
+    /** Opens a segment's leading part tables, up to the last valid part a scan can resume after. */
     List<IndexTable> openParts(int segment) throws IOException {
         List<IndexTable> tables = new ArrayList<>();
         try {
@@ -90,7 +81,7 @@ final class IndexTableStore {
                 if (table == null) break;
                 tables.add(table);
             }
-            while (!tables.isEmpty() && !canGoOnAfter(tables.getLast())) {
+            while (!tables.isEmpty() && !canResumeAfter(tables.getLast())) {
                 tables.removeLast().discard();
             }
             return tables;
@@ -104,11 +95,11 @@ final class IndexTableStore {
         try {
             return IndexTable.open(mappings, bucketDirectory, rangeOf(segment), part);
         } catch (IOException _) {
-            return null; // the frames tell the same
+            return null; // the part can be rebuilt from the frames
         }
     }
 
-    private boolean canGoOnAfter(IndexTable table) throws IOException {
+    private boolean canResumeAfter(IndexTable table) throws IOException {
         int segment = table.segments().first();
         Bookmark end = table.part().to();
         return end == null
@@ -116,7 +107,7 @@ final class IndexTableStore {
                 : frames.canGoOnAt(segment, end);
     }
 
-    /** Opens the index of a segment if it was made from the current data. */
+    /** Opens a segment's index; throws if it was built from data of a different length. */
     IndexTable openSegment(int segment) throws IOException {
         long expected = frames.dataLengthBytes(segment);
         IndexTable table = open(rangeOf(segment));
@@ -129,12 +120,12 @@ final class IndexTableStore {
                 "built from " + table.dataLengthBytes() + " bytes of data, expected " + expected);
     }
 
-    /** Shows the events of a part of a segment, unless it is cancelled, and returns its end. */
+    /** Replays a part's events, and returns the offset at which they end. Throws if cancelled. */
     long replay(int segment, Part part, EventSink sink, LongConsumer readBytes) throws IOException {
         return CancellableReplay.run(frames, segment, part, sink, readBytes, cancelled);
     }
 
-    /** Number of events from the beginning of a part up to a later segment, as far as is known. */
+    /** Estimates the number of events between the start of a part and a later segment. */
     long eventsBetween(int segment, Part part, int laterSegment) {
         Bookmark from = part.from();
         long before =
@@ -142,43 +133,41 @@ final class IndexTableStore {
         return frames.eventsBefore(laterSegment) - before;
     }
 
-    /** Whether nothing is to be written any more. */
     boolean isCancelled() {
         return cancelled.getAsBoolean();
     }
 
-    /** Rebuilds the index of a segment, or of a part of it, from the frames. */
+    /** Rebuilds the index of a segment or part from the frames. */
     IndexTable rebuild(int segment, Part part, LongConsumer readBytes) throws IOException {
         IndexTable table;
         if (part.isWhole()) {
-            table = new Rebuild(segment, WritePace.PROMPT).run(readBytes);
+            table = new SegmentRebuild(segment, WritePace.PROMPT).run(readBytes);
         } else {
             OpenIndex index = new OpenIndex(segment, part);
             long end = replay(segment, part, index, readBytes);
             table = write(index, part, end, () -> WritePace.PROMPT);
         }
-        rebuilds.incrementAndGet();
+        rebuildCount.incrementAndGet();
         return table;
     }
 
-    /** Makes the index of a segment again that has lost expired events. Nothing was bad. */
+    /** Reindexes a segment after compaction. Throttled, and not counted as a rebuild. */
     IndexTable renew(int segment) throws IOException {
-        return new Rebuild(segment, WritePace.STEADY).run(_ -> {});
+        return new SegmentRebuild(segment, WritePace.STEADY).run(_ -> {});
     }
 
-    /** See {@link SegmentEvents#mayHaveExpired}. */
     boolean mayBeStale() {
         return frames.mayHaveExpired();
     }
 
-    /** Index of a whole segment, of which only the last events are on the heap. */
-    private final class Rebuild {
+    /** Rebuilds the index of a whole segment, spilling parts to disk to bound heap use. */
+    private final class SegmentRebuild {
         private final int segment;
         private final List<IndexTable> written = new ArrayList<>();
         private final WritePace pace;
         private OpenIndex index;
 
-        Rebuild(int segment, WritePace pace) {
+        SegmentRebuild(int segment, WritePace pace) {
             this.pace = pace;
             this.segment = segment;
             this.index = new OpenIndex(segment);
@@ -204,7 +193,7 @@ final class IndexTableStore {
 
         private void add(EventSink.Item item) {
             try {
-                if (index.itemCount() >= MAX_REBUILT_AT_ONCE) writePart(item.frameFileOffset());
+                if (index.itemCount() >= MAX_REBUILD_HEAP_EVENTS) writePart(item.frameFileOffset());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -218,34 +207,29 @@ final class IndexTableStore {
         }
     }
 
-    /**
-     * Writes a sealed index whose frames are durable, so that a start need not read them.
-     *
-     * @param pace asked for again and again
-     */
+    /** Flushes a sealed index whose frames are durable, so that startup need not scan them. */
     IndexTable seal(OpenIndex index, Supplier<WritePace> pace) throws IOException {
-        forgetPartsFrom(index.segmentNumber(), index.part());
+        deleteBookmarksFrom(index.segmentNumber(), index.part());
         IndexTable table = write(index, index.part(), index.sealedLengthBytes(), pace);
         return table.isPart() ? marked(table) : withoutParts(table);
     }
 
-    /** Writes an index as a part that ends here; a start passes over it until {@link #mark}. */
+    /** Flushes an index as a part, without its bookmark; startup ignores it until marked. */
     IndexTable writeUnmarked(OpenIndex index, Bookmark end) throws IOException {
-        forgetPartsFrom(index.segmentNumber(), index.part());
+        deleteBookmarksFrom(index.segmentNumber(), index.part());
         return write(index, index.part().endingAt(end), end.fileOffset(), () -> WritePace.PROMPT);
     }
 
-    /** Deletes the bookmarks of a part and of those after it. */
-    void forgetPartsFrom(int segment, Part part) throws IOException {
+    /** Deletes the bookmarks of a part and of all later parts. */
+    void deleteBookmarksFrom(int segment, Part part) throws IOException {
         bookmarks(segment).deleteFrom(part.number());
     }
 
-    /** Writes the bookmark of a part. */
     void mark(IndexTable table) throws IOException {
         bookmarks(table.segments().first()).write(table.part(), table.dataLengthBytes());
     }
 
-    /** Returns a new table with its bookmark, or discards it. */
+    /** Writes a new table's bookmark and returns the table; discards the table on failure. */
     IndexTable marked(IndexTable table) throws IOException {
         try {
             mark(table);
@@ -256,7 +240,7 @@ final class IndexTableStore {
         }
     }
 
-    /** Returns a segment's new table when the files of its parts are gone, or discards it. */
+    /** Deletes the part files that a new segment table replaces; discards the table on failure. */
     IndexTable withoutParts(IndexTable table) throws IOException {
         try {
             deleteParts(table.segments().first());
@@ -279,11 +263,7 @@ final class IndexTableStore {
         return openNew(range, part);
     }
 
-    /**
-     * Writes the table of a segment.
-     *
-     * @param parts all of them, oldest first
-     */
+    /** Joins all parts of a segment, given oldest first, into the segment's table. */
     IndexTable join(List<IndexTable> parts, Supplier<WritePace> pace) throws IOException {
         IndexTable last = parts.getLast();
         frames.noteDamage();
@@ -296,29 +276,28 @@ final class IndexTableStore {
     }
 
     /**
-     * Merges tables that cover a range into a run. If it is to take the place of segments' files,
-     * it is read back and compared with its inputs.
+     * Merges tables into a run. If the run replaces per-segment files, it is read back and compared
+     * with its inputs.
      *
-     * @param renewed tables of segments of which the inputs may be stale
-     * @param brokenOff asked now and then; the merge fails once it is true
-     * @param pace asked for again and again
+     * @param reindexed tables of reindexed segments, which override stale entries of the inputs
+     * @param isAborted polled periodically; the merge fails once it returns true
      */
     IndexTable writeRun(
             SegmentRange range,
             List<IndexTable> inputs,
-            List<IndexTable> renewed,
-            BooleanSupplier brokenOff,
+            List<IndexTable> reindexed,
+            BooleanSupplier isAborted,
             Supplier<WritePace> pace)
             throws IOException {
-        BooleanSupplier isEnded = () -> cancelled.getAsBoolean() || brokenOff.getAsBoolean();
+        BooleanSupplier shouldStop = () -> cancelled.getAsBoolean() || isAborted.getAsBoolean();
         device.createDirectories(directory(range));
-        writeRun(new IndexBuilder(device, isEnded, pace), range, inputs, renewed);
+        writeRun(new IndexBuilder(device, shouldStop, pace), range, inputs, reindexed);
         if (!segmentsWithFiles(range).isEmpty()) {
             writeRun(
-                    new IndexBuilder(new ComparingDevice(device, _ -> {}), isEnded),
+                    new IndexBuilder(new ComparingDevice(device, _ -> {}), shouldStop),
                     range,
                     inputs,
-                    renewed);
+                    reindexed);
         }
         return openNew(range, Part.WHOLE);
     }
@@ -327,13 +306,13 @@ final class IndexTableStore {
             IndexBuilder writing,
             SegmentRange range,
             List<IndexTable> inputs,
-            List<IndexTable> renewed)
+            List<IndexTable> reindexed)
             throws IOException {
         for (IndexKind kind : IndexKind.values()) {
             writing.writeRun(
                     fileOf(range, IndexFileId.NO_PART, kind),
                     filesOf(inputs, kind),
-                    filesOf(renewed, kind));
+                    filesOf(reindexed, kind));
         }
     }
 
@@ -342,10 +321,7 @@ final class IndexTableStore {
     }
 
     private void write(
-            IndexBuilder writing,
-            SegmentRange range,
-            List<IndexTable> inputs,
-            long dataLengthBytes)
+            IndexBuilder writing, SegmentRange range, List<IndexTable> inputs, long dataLengthBytes)
             throws IOException {
         for (IndexKind kind : IndexKind.values()) {
             writing.write(
@@ -355,24 +331,24 @@ final class IndexTableStore {
         }
     }
 
-    /** Whether these may be merged now, if that can wait: it must not fill the disk. */
-    boolean hasAmpleRoomFor(List<IndexTable> inputs) throws IOException {
+    /** Returns true if an optional merge of these tables leaves plenty of free disk space. */
+    boolean hasAmpleSpaceFor(List<IndexTable> inputs) throws IOException {
         return inputs.stream().mapToLong(IndexTable::lengthBytes).sum()
-                < device.usableBytes() / ROOM_FOR_MERGES_THAT_CAN_WAIT;
+                < device.usableBytes() / IDLE_MERGE_FREE_SPACE_FACTOR;
     }
 
-    /** Deletes the files of a run, as far as they exist. May be repeated. */
+    /** Deletes the files of a run. Idempotent. */
     void deleteRun(SegmentRange range) throws IOException {
         String directory = directory(range);
         if (device.exists(directory)) {
-            // A start waits for this, after a kill within a long merge.
+            // Uses discard() because startup waits for this after a crash during a long merge.
             for (String name : device.list(directory)) device.discard(directory + "/" + name);
-            device.syncDirectory(directory); // or some might be back after a crash
+            device.syncDirectory(directory); // otherwise files could reappear after a crash
             device.delete(directory);
         }
-        device.syncDirectory(IndexPaths.runs(bucketDirectory));
-        // As long as a file is mapped, the disk does not get its room back.
-        forgetMappings(range, IndexFileId.NO_PART);
+        device.syncDirectory(IndexPaths.runsDirectory(bucketDirectory));
+        // The disk space of a deleted file is not freed while the file is mapped.
+        invalidateMappings(range, IndexFileId.NO_PART);
     }
 
     /** Deletes the index files of segments that a run covers. */
@@ -384,7 +360,7 @@ final class IndexTableStore {
                 if (isIndexFile(name)) device.delete(directory + "/" + name);
             }
             device.syncDirectory(directory);
-            forgetMappings(rangeOf(segment), IndexFileId.NO_PART);
+            invalidateMappings(rangeOf(segment), IndexFileId.NO_PART);
         }
     }
 
@@ -401,7 +377,6 @@ final class IndexTableStore {
         return name.endsWith("idx") || name.endsWith("idx" + IndexPaths.TEMPORARY_SUFFIX);
     }
 
-    /** Deletes the files of a segment's parts, as far as they exist. */
     void deleteParts(int segment) throws IOException {
         String directory = directory(rangeOf(segment));
         for (String name : device.list(directory)) {
@@ -411,21 +386,19 @@ final class IndexTableStore {
         bookmarks(segment).deleteParts();
     }
 
-    /** Deletes files of a segment's index that were never finished. */
+    /** Deletes the temporary files that an interrupted write of a segment's index left behind. */
     void deleteTemporaries(int segment) throws IOException {
         for (IndexKind kind : IndexKind.values()) {
             device.delete(new IndexFileId(bucketDirectory, kind, segment, segment).temporaryPath());
         }
     }
 
-    /** Runs that have a directory, whole or not; the longest first. */
     List<SegmentRange> listRuns() throws IOException {
         return IndexPaths.listRuns(device, bucketDirectory);
     }
 
-    /** Number of rebuilt indexes of segments. */
-    long rebuilds() {
-        return rebuilds.get();
+    long rebuildCount() {
+        return rebuildCount.get();
     }
 
     private String directory(SegmentRange range) {

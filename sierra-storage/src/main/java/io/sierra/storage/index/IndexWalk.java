@@ -2,39 +2,34 @@ package io.sierra.storage.index;
 
 import java.util.function.LongConsumer;
 
-/** Progress of a walk over the entries of indexes, which are sorted by evenly spread keys. */
+/** Reports the progress of an index scan, estimated from the uniformly distributed keys. */
 public final class IndexWalk {
-    /** Bytes that are reported at a time. */
+    /** Progress is reported in steps of at least this many bytes. */
     private static final long STEP_BYTES = 1 << 16;
 
     private final long lengthBytes;
     private final LongConsumer readBytes;
-    private long toldBytes;
+    private long reportedBytes;
 
-    /**
-     * Begins before the first entry.
-     *
-     * @param lengthBytes of all indexes together
-     * @param readBytes takes the number of bytes read since its last call
-     */
+    /** Starts a scan of {@code lengthBytes}; {@code readBytes} receives each increment. */
     public IndexWalk(long lengthBytes, LongConsumer readBytes) {
         this.lengthBytes = lengthBytes;
         this.readBytes = readBytes;
     }
 
-    /** Moves to an entry; keys are unsigned. */
+    /** Records that the scan has reached the given unsigned key. */
     public void moveTo(long keyHigh) {
         long reached = Math.unsignedMultiplyHigh(keyHigh, lengthBytes);
-        if (reached - toldBytes >= STEP_BYTES) tell(reached);
+        if (reached - reportedBytes >= STEP_BYTES) report(reached);
     }
 
-    /** Ends after the last entry. */
+    /** Records that the scan is complete. */
     public void end() {
-        tell(lengthBytes);
+        report(lengthBytes);
     }
 
-    private void tell(long reached) {
-        readBytes.accept(reached - toldBytes);
-        toldBytes = reached;
+    private void report(long reached) {
+        readBytes.accept(reached - reportedBytes);
+        reportedBytes = reached;
     }
 }

@@ -5,10 +5,10 @@ import io.sierra.storage.concurrent.Published;
 import java.util.Arrays;
 
 /**
- * Many small arrays of ints without an object for each. An array is named by an int, its address.
+ * Allocates many small int arrays inside shared pages, each identified by an int address.
  *
- * <p>Invariant: a reader that got an address through an acquiring read sees its page and all that
- * was put there before the address was released.
+ * <p>A reader that obtains an address through an acquiring read sees the page, and every value
+ * written before the address was published.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class IntArena {
@@ -18,14 +18,14 @@ final class IntArena {
 
     @Published private volatile int[][] pages = new int[4][];
     private int pageCount;
-    private int usedOfLast = PAGE_LENGTH;
+    private int usedInLastPage = PAGE_LENGTH;
     private long allocatedInts;
 
-    /** A fresh array of zeros; one longer than a page gets a page of its own. */
+    /** Allocates a zeroed array and returns its address. An oversized array gets its own page. */
     int allocate(int length) {
-        if (length > PAGE_LENGTH - usedOfLast) addPage(Math.max(PAGE_LENGTH, length));
-        int address = (pageCount - 1) << PAGE_BITS | usedOfLast;
-        usedOfLast = length > PAGE_LENGTH ? PAGE_LENGTH : usedOfLast + length;
+        if (length > PAGE_LENGTH - usedInLastPage) addPage(Math.max(PAGE_LENGTH, length));
+        int address = (pageCount - 1) << PAGE_BITS | usedInLastPage;
+        usedInLastPage = length > PAGE_LENGTH ? PAGE_LENGTH : usedInLastPage + length;
         return address;
     }
 
@@ -56,7 +56,7 @@ final class IntArena {
         if (pageCount == all.length) all = Arrays.copyOf(all, pageCount * 2);
         all[pageCount++] = new int[length];
         pages = all;
-        usedOfLast = 0;
+        usedInLastPage = 0;
         allocatedInts += length;
     }
 }

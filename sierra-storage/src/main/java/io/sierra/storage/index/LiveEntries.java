@@ -4,13 +4,13 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * Compares a stale index with the frames of a segment. It may lead to more than they have, since
- * events have expired, but must have all that they give.
+ * Checks that a stale index covers all events that remain in a segment. The index may have
+ * additional entries, for events that have since expired.
  */
 public final class LiveEntries {
     private LiveEntries() {}
 
-    /** Whether a run has all that the frames of one of its segments give. */
+    /** Returns true if a run contains every entry derived from the frames of a segment. */
     public static boolean areIn(CheckedRun run, ScannedIndex frames) throws IOException {
         for (IndexKind kind : IndexKind.values()) {
             if (!areIn(run.file(kind), frames)) return false;
@@ -18,7 +18,7 @@ public final class LiveEntries {
         return true;
     }
 
-    /** Whether a file has all entries of its kind. */
+    /** Returns true if a file contains every entry of its kind derived from the frames. */
     static boolean areIn(IndexFile file, ScannedIndex frames) throws IOException {
         IndexKind kind = file.header().id().kind();
         return kind == IndexKind.EVENT

@@ -2,15 +2,10 @@ package io.sierra.storage.index;
 
 import java.io.IOException;
 
-/** Judges a possible location by reading the frame there. */
+/** Tests a candidate location by reading the frame there. */
 @FunctionalInterface
 public interface LocationPredicate {
 
-    /**
-     * Looks at one location.
-     *
-     * @param location see {@link FrameLocation}
-     * @return true ends the search
-     */
+    /** Returns true to accept the {@link FrameLocation} and end the search. */
     boolean test(long location) throws IOException;
 }

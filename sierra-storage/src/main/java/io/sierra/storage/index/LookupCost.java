@@ -1,16 +1,16 @@
 package io.sierra.storage.index;
 
-/** Cost of the look-ups of one thread. */
+/** Counts the work that the index lookups of one thread do. */
 final class LookupCost {
     private long filterProbes;
     private long searches;
 
-    /** Tables whose filters were asked. */
+    /** Returns the number of Bloom filters probed. */
     long filterProbes() {
         return filterProbes;
     }
 
-    /** Tables searched, because their filters let a key pass. */
+    /** Returns the number of tables searched because the key passed their Bloom filter. */
     long searches() {
         return searches;
     }

@@ -6,12 +6,12 @@ import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Event hash to frame offset, in memory. The upper bits of the hash choose one of {@value
- * #PAGE_COUNT} small tables, so that growing moves few entries at a time and no add takes long.
+ * An in-memory map from event id hash to frame offset. The upper hash bits select one of {@value
+ * #PAGE_COUNT} small hash tables, so that a resize moves few entries and no insert is slow.
  *
- * <p>A table is a pair of arrays with linear probing. The writer stores the offset first and
- * releases the hash after it; a reader that acquires a hash therefore sees its offset. A grown
- * table is filled before its reference is released; a reader of the old one sees it unchanged.
+ * <p>Each table is a pair of arrays with linear probing. The writer stores the offset and then
+ * releases the hash, so a reader that acquires a hash sees its offset. A resized table is filled
+ * before it is published, and the old table stays unchanged for its readers.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class MemoryEventIndex {
@@ -25,7 +25,7 @@ final class MemoryEventIndex {
     private final @Nullable Page[] pages = new @Nullable Page[PAGE_COUNT];
     private long memoryBytes = (long) PAGE_COUNT * Integer.BYTES;
 
-    /** Adds an entry; the same hash may be added again. */
+    /** Adds an entry. Duplicate hashes are allowed. */
     void add(long hash, int units) {
         int number = pageOf(hash);
         Page page = pages[number];
@@ -36,18 +36,13 @@ final class MemoryEventIndex {
         page.put(hash, units);
     }
 
-    /** Reads the first place of a search for a hash, to bring it into the processor's caches. */
+    /** Reads the first slot for a hash, to load it into the CPU cache. */
     long touch(long hash) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(hash));
         return page == null ? 0 : page.hashes[page.firstSlot(hash)];
     }
 
-    /**
-     * Largest offset that was added with a hash and is below a bound.
-     *
-     * @param unitsEnd exclusive, in units
-     * @return -1 if there is none
-     */
+    /** Returns a hash's largest offset below {@code unitsEnd}, in 8-byte units, or -1. */
     long newestBelow(long hash, long unitsEnd) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(hash));
         return page == null ? -1 : page.newestBelow(hash, unitsEnd);
@@ -73,7 +68,7 @@ final class MemoryEventIndex {
         return (int) (hash >>> (Long.SIZE - PAGE_BITS));
     }
 
-    /** Entries in ascending order of hash, then offset. Only for a complete index. */
+    /** Returns a cursor sorted by hash, then offset. The index must no longer be written to. */
     EventCursor cursor(int segmentNumber) {
         return new SortedCursor(segmentNumber);
     }
@@ -115,7 +110,7 @@ final class MemoryEventIndex {
             return newest;
         }
 
-        /** Slot that grows with the hash, so that a table is almost sorted already. */
+        /** Returns the home slot, which increases with the hash to keep the table nearly sorted. */
         private int firstSlot(long hash) {
             return (int)
                     ((hash << PAGE_BITS)
@@ -144,12 +139,12 @@ final class MemoryEventIndex {
             at++;
             while (at >= slots.length) {
                 if (nextPage == PAGE_COUNT) return false;
-                turnTo((Page) PAGE.getAcquire(pages, nextPage++));
+                openPage((Page) PAGE.getAcquire(pages, nextPage++));
             }
             return true;
         }
 
-        private void turnTo(@Nullable Page next) {
+        private void openPage(@Nullable Page next) {
             page = next;
             at = 0;
             slots = next == null ? new int[0] : HashSlotSorter.sort(next.hashes, 1, next::compare);

@@ -3,7 +3,7 @@ package io.sierra.storage.index;
 import io.sierra.storage.index.MemorySeriesIndex.Page;
 import org.jspecify.annotations.Nullable;
 
-/** Walks the series of a complete index in memory, and their postings. */
+/** A sorted cursor over an in-memory series index that is no longer written to. */
 final class MemorySeriesCursor implements SeriesCursor {
     private final @Nullable Page[] pages;
     private final PostingLists postings;

@@ -1,31 +1,31 @@
 package io.sierra.storage.index;
 
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.index.SparseRangeMap.Piece;
+import io.sierra.storage.index.SparseRangeMap.Range;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Series (streams, or partitions) to the frame offsets of their events, in memory.
+ * An in-memory map from each series (a stream or partition) to the frame offsets of its events.
  *
- * <p>The upper bits of the key choose a small table with linear probing, so that growing moves few
- * entries at a time. A slot is {@value #WORDS} longs: state, key high, key low, first number, whose
- * sign bit is set if the partition key of all numbers is the stream's default one. The state holds
- * the count in its upper and the {@link PostingLists} in its lower half and is 0 in a free slot. It is
- * released after everything that it stands for, so a reader that acquires it sees the key and all
- * postings below the count. A grown table is filled before its reference is released; a reader of
- * the old one sees it unchanged.
+ * <p>The upper key bits select a small hash table with linear probing, so that a resize moves few
+ * entries. A slot is {@value #WORDS} longs: state, key high, key low and first number. The first
+ * number's sign bit is set if all events use the stream's default partition key. The state holds
+ * the count in its upper half and the {@link PostingLists} in its lower half, and is 0 in a free
+ * slot.
  *
- * <p>After lost or expired numbers a series continues in {@link SparseRangeMap}.
+ * <p>The state is released last, so a reader that acquires it sees the key and all counted
+ * postings. A resized table is filled before it is published, and the old table stays unchanged.
+ * Numbers that follow lost or expired events are stored in a {@link SparseRangeMap}.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class MemorySeriesIndex {
     private static final int FIRST_CAPACITY = 4;
     private static final int WORDS = 4;
 
-    /** Bit of the word of a first number, which is never negative. */
+    /** Flag stored in the sign bit of a slot's first number, which is never negative. */
     private static final long DEFAULT_PARTITION_KEY = Long.MIN_VALUE;
 
     private static final VarHandle PAGE = MethodHandles.arrayElementVarHandle(Page[].class);
@@ -34,16 +34,16 @@ final class MemorySeriesIndex {
     private final int pageBits;
     private final PostingLists postings;
     private final @Nullable Page[] pages;
-    private final SparseRangeMap later;
+    private final SparseRangeMap continuations;
     private long memoryBytes;
     private long count;
     private long postingCount;
 
-    /** Creates an empty table of 2^{@code pageBits} pages, which may be 0. */
+    /** Creates an empty index with 2^{@code pageBits} pages; {@code pageBits} may be 0. */
     MemorySeriesIndex(int pageBits, PostingLists postings) {
         this.pageBits = pageBits;
         this.postings = postings;
-        this.later = new SparseRangeMap(postings);
+        this.continuations = new SparseRangeMap(postings);
         this.pages = new @Nullable Page[1 << pageBits];
         this.memoryBytes = (long) pages.length * Integer.BYTES;
     }
@@ -51,9 +51,8 @@ final class MemorySeriesIndex {
     /**
      * Adds the next event of a series.
      *
-     * @param hasDefaultPartitionKey kept if it is true for all numbers of a piece
-     * @param mayBeBehindGap whether numbers may be missing before it
-     * @throws IllegalArgumentException if the number does not follow the last one
+     * @param hasDefaultPartitionKey recorded for a range only if true for all its events
+     * @throws IllegalArgumentException if the number is a duplicate, or follows a forbidden gap
      */
     void add(
             long keyHigh,
@@ -61,7 +60,7 @@ final class MemorySeriesIndex {
             long number,
             boolean hasDefaultPartitionKey,
             int units,
-            boolean mayBeBehindGap) {
+            boolean allowGap) {
         int pageNumber = pageOf(keyHigh);
         Page page = pages[pageNumber];
         if (page == null || page.isFull()) {
@@ -75,58 +74,56 @@ final class MemorySeriesIndex {
             count++;
             return;
         }
-        Piece last = later.upTo(keyHigh, keyLow, Long.MAX_VALUE);
+        Range last = continuations.upTo(keyHigh, keyLow, Long.MAX_VALUE);
         long state = page.state(slot);
         long expected =
-                last != null ? last.endNumber() : page.firstNumber(slot) + PostingLists.count(state);
+                last != null
+                        ? last.endNumber()
+                        : page.firstNumber(slot) + PostingLists.count(state);
         if (number == expected && last == null) {
-            if (!hasDefaultPartitionKey) page.forgetDefaultPartitionKey(slot);
+            if (!hasDefaultPartitionKey) page.clearDefaultPartitionKey(slot);
             page.setState(slot, postings.append(state, units));
             postingCount++;
         } else if (number == expected && last != null) {
-            later.put(
+            continuations.put(
                     keyHigh,
                     keyLow,
-                    new Piece(
+                    new Range(
                             last.firstNumber(),
                             postings.append(last.state(), units),
                             last.hasDefaultPartitionKey() && hasDefaultPartitionKey));
             postingCount++;
-        } else if (number > expected && mayBeBehindGap) {
-            later.put(
+        } else if (number > expected && allowGap) {
+            continuations.put(
                     keyHigh,
                     keyLow,
-                    new Piece(number, postings.start(units), hasDefaultPartitionKey));
+                    new Range(number, postings.start(units), hasDefaultPartitionKey));
         } else {
             throw new IllegalArgumentException(
                     "number " + number + " in a series, expected " + expected);
         }
     }
 
-    /** Reads the first place of a search for a series, to bring it into the processor's caches. */
+    /** Reads the first slot for a key, to load it into the CPU cache. */
     long touch(long keyHigh) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         return page == null ? 0 : page.state(page.firstSlot(keyHigh));
     }
 
-    /** Last number of a series, -1 if it is not here. */
+    /** Returns the last number of a series, or -1 if this index does not contain the series. */
     long lastNumber(long keyHigh, long keyLow) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return -1;
         int slot = page.find(keyHigh, keyLow);
         if (slot < 0) return -1;
-        Piece last = later.upTo(keyHigh, keyLow, Long.MAX_VALUE);
+        Range last = continuations.upTo(keyHigh, keyLow, Long.MAX_VALUE);
         return (last != null
                         ? last.endNumber()
                         : page.firstNumber(slot) + PostingLists.count(page.state(slot)))
                 - 1;
     }
 
-    /**
-     * Locations of those numbers in a range that are here, as {@link SeriesIndexFile#locate}.
-     *
-     * @param segmentNumber that the events are in
-     */
+    /** Locates the numbers in [first, end), with the contract of {@link SeriesIndexFile#locate}. */
     long locate(
             long keyHigh, long keyLow, long first, long end, int segmentNumber, long[] locations) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
@@ -134,9 +131,9 @@ final class MemorySeriesIndex {
         int slot = page.find(keyHigh, keyLow);
         long oldest = end;
         while (slot >= 0 && oldest > Math.max(first, page.firstNumber(slot))) {
-            Piece piece = later.upTo(keyHigh, keyLow, oldest - 1);
-            oldest = piece != null ? piece.firstNumber() : page.firstNumber(slot);
-            long state = piece != null ? piece.state() : page.state(slot);
+            Range range = continuations.upTo(keyHigh, keyLow, oldest - 1);
+            oldest = range != null ? range.firstNumber() : page.firstNumber(slot);
+            long state = range != null ? range.state() : page.state(slot);
             long from = Math.max(first, oldest);
             long to = Math.min(end, oldest + PostingLists.count(state));
             for (long number = from; number < to; number++) {
@@ -147,70 +144,65 @@ final class MemorySeriesIndex {
         return oldest;
     }
 
-    /**
-     * The largest number of a series up to this one, -1 if it has none here.
-     *
-     * @param segmentNumber that the events are in
-     * @param found takes its details
-     */
+    /** Returns the highest number at or below {@code number}, or -1, and fills {@code found}. */
     long lastNumberUpTo(
             long keyHigh, long keyLow, long number, int segmentNumber, FoundEvent found) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return -1;
         int slot = page.find(keyHigh, keyLow);
         if (slot < 0 || page.firstNumber(slot) > number) return -1;
-        Piece piece = later.upTo(keyHigh, keyLow, number);
-        long first = piece != null ? piece.firstNumber() : page.firstNumber(slot);
-        long state = piece != null ? piece.state() : page.state(slot);
+        Range range = continuations.upTo(keyHigh, keyLow, number);
+        long first = range != null ? range.firstNumber() : page.firstNumber(slot);
+        long state = range != null ? range.state() : page.state(slot);
         int count = PostingLists.count(state);
         long index = Math.min(number - first, count - 1);
         found.set(
                 FrameLocation.ofUnits(segmentNumber, postings.get(state, (int) index)),
-                piece != null ? piece.hasDefaultPartitionKey() : page.hasDefaultPartitionKey(slot),
+                range != null ? range.hasDefaultPartitionKey() : page.hasDefaultPartitionKey(slot),
                 /* isSealed= */ false);
         found.setNumbersInSegment(first, count);
         return first + index;
     }
 
-    /** The smallest number of a series from this one on, -1 if it has none here. */
+    /** Returns the lowest number of a series at or above {@code number}, or -1. */
     long firstNumberFrom(long keyHigh, long keyLow, long number) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return -1;
         int slot = page.find(keyHigh, keyLow);
         if (slot < 0) return -1;
-        // First: if there is a next piece, those before it are complete.
-        Piece next = later.after(keyHigh, keyLow, number);
-        Piece piece = later.upTo(keyHigh, keyLow, number);
-        long first = piece != null ? piece.firstNumber() : page.firstNumber(slot);
-        long state = piece != null ? piece.state() : page.state(slot);
+        // Read the next range first: if it exists, the writer has completed all earlier ranges.
+        Range next = continuations.after(keyHigh, keyLow, number);
+        Range range = continuations.upTo(keyHigh, keyLow, number);
+        long first = range != null ? range.firstNumber() : page.firstNumber(slot);
+        long state = range != null ? range.state() : page.state(slot);
         if (number < first + PostingLists.count(state)) return Math.max(first, number);
         return next == null ? -1 : next.firstNumber();
     }
 
-    /** Number of pieces: one for each series unless numbers are lost. */
+    /** Returns the number of index entries: one per series, plus one per gap. */
     long count() {
-        return count + later.count();
+        return count + continuations.count();
     }
 
-    /** Count of the numbers in all pieces, without the last one of each. */
+    /** Returns the number of postings: one per event, except for the last event of each entry. */
     long postingCount() {
         return postingCount;
     }
 
     long memoryBytes() {
-        return memoryBytes + later.memoryBytes();
+        return memoryBytes + continuations.memoryBytes();
     }
 
-    /** Entries in ascending order. Only for a complete index. */
+    /** Returns a sorted cursor over all entries. The index must no longer be written to. */
     SeriesCursor cursor(int segmentNumber) {
         SeriesCursor first = new MemorySeriesCursor(pages, postings, segmentNumber);
-        return later.count() == 0
+        return continuations.count() == 0
                 ? first
-                : new MergingSeriesCursor(List.of(first, later.cursor(segmentNumber)));
+                : new MergingSeriesCursor(List.of(first, continuations.cursor(segmentNumber)));
     }
 
     private int pageOf(long keyHigh) {
-        // A shift by 64 is one by 0, hence two steps.
+        // Shift in two steps, because Java treats a shift by 64 as a shift by 0.
         return (int) (keyHigh >>> 1 >>> (Long.SIZE - 1 - pageBits));
     }
 
@@ -222,7 +214,7 @@ final class MemorySeriesIndex {
         return grown;
     }
 
-    /** One small table. */
+    /** A small open-addressing hash table. */
     static final class Page {
         final long[] words;
         private final int pageBits;
@@ -242,8 +234,8 @@ final class MemorySeriesIndex {
         }
 
         /**
-         * Slot of a key, or {@code ~slot} of the free one where it would go. Readers must not use
-         * the free slot: it may belong to another key a moment later.
+         * Returns the slot of a key, or {@code ~slot} of the free slot where it would be inserted.
+         * Readers must not use a free slot, because the writer may fill it with another key.
          */
         int find(long keyHigh, long keyLow) {
             int slot = firstSlot(keyHigh);
@@ -314,7 +306,7 @@ final class MemorySeriesIndex {
             return (firstNumberWord(slot) & DEFAULT_PARTITION_KEY) != 0;
         }
 
-        void forgetDefaultPartitionKey(int slot) {
+        void clearDefaultPartitionKey(int slot) {
             if (hasDefaultPartitionKey(slot)) words[slot * WORDS + 3] = firstNumber(slot);
         }
 

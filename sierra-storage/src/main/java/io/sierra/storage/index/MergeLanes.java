@@ -11,38 +11,37 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has sorted files of a bucket merged in the background, those of its indexes or of its catalogue.
- * Parts and short merges have one thread, long merges another; no two are of the same segments.
+ * Schedules background merges of a bucket's index or catalogue files. Part joins and short merges
+ * share one thread, and long merges have another. Concurrent merges never share a segment.
  *
- * <p>The more files wait in a bucket, the less its merges rest: merges that are slower than appends
- * never end.
+ * <p>Throttling is reduced as the backlog grows, so that merges keep up with appends.
  */
 public final class MergeLanes implements AutoCloseable {
-    /** Merges of a lane that may be due without being late. */
+    /** Number of merges that may be due on one thread before they count as a backlog. */
     private static final int MAX_WAITING = 2;
 
-    /** Ended segments whose parts may wait without being late. */
+    /** Number of sealed segments that may wait to be joined before they count as a backlog. */
     private static final int MAX_UNJOINED = 1;
 
-    /** The files that are merged. */
+    /** The set of files that a scheduler merges. */
     public interface Merged {
-        /** Those of whole segments, from segment 0 up to the first that has none. Any thread. */
+        /** Returns the ranges of whole-segment files, up to the first gap. Thread-safe. */
         List<SegmentRange> ranges();
 
-        /** Number of ended segments that are still in parts. Any thread. */
+        /** Returns the number of sealed segments whose parts are not joined yet. Thread-safe. */
         int unjoined();
 
-        /** Joins the parts of the oldest ended segment; false if there is none. */
+        /** Joins the parts of the oldest sealed segment; returns false if there is none. */
         boolean joinNext(Supplier<WritePace> pace) throws IOException;
 
-        /** Merges the files of these segments; false if that is not to be done now. */
+        /** Merges the files of a segment range; returns false if the merge should not run now. */
         boolean merge(SegmentRange range, Supplier<WritePace> pace) throws IOException;
 
-        /** Notes that a merge has ended, so that its segments are free for others. */
+        /** Called after a merge has finished and released its segments. */
         default void onMerged() {}
     }
 
-    /** A merge of segments that no other merge has. */
+    /** Merges a claimed segment range; returns false if nothing was merged. */
     interface Merge {
         boolean of(SegmentRange range) throws IOException;
     }
@@ -54,16 +53,17 @@ public final class MergeLanes implements AutoCloseable {
     private final BackgroundTask mergingShort;
     private final BackgroundTask mergingLong;
 
-    /** All lanes of the bucket, these among them: they share their threads, and so their haste. */
-    private final List<MergeLanes> ofBucket;
+    /** All schedulers of the bucket, including this one. They share threads, and so throttling. */
+    private final List<MergeLanes> bucketLanes;
 
-    /** Segments of the merges that are under way; under its lock. */
+    /** Segment ranges of the merges in progress. Guarded by its own monitor. */
     private final List<SegmentRange> claimed = new ArrayList<>();
 
-    private MergeLanes(String name, Merged files, IndexOptions options, List<MergeLanes> ofBucket) {
+    private MergeLanes(
+            String name, Merged files, IndexOptions options, List<MergeLanes> bucketLanes) {
         this.files = files;
         this.options = options;
-        this.ofBucket = ofBucket;
+        this.bucketLanes = bucketLanes;
         plan = new MergePlan(options.fanOut(), options.maxRunSegments());
         joining =
                 new BackgroundTask(
@@ -85,24 +85,24 @@ public final class MergeLanes implements AutoCloseable {
                         this::mergeLong);
     }
 
-    /** The first lanes of a bucket; they merge nothing before they are asked to. */
+    /** Creates the first scheduler of a bucket, which is idle until {@link #request}. */
     static MergeLanes of(String name, Merged files, IndexOptions options) {
         return of(name, files, options, new CopyOnWriteArrayList<>());
     }
 
-    /** Lanes for further files of the same bucket. */
+    /** Creates a scheduler for another set of files in the same bucket. */
     MergeLanes forOthers(String name, Merged others) {
-        return of(name, others, options, ofBucket);
+        return of(name, others, options, bucketLanes);
     }
 
     private static MergeLanes of(
-            String name, Merged files, IndexOptions options, List<MergeLanes> ofBucket) {
-        MergeLanes lanes = new MergeLanes(name, files, options, ofBucket);
-        ofBucket.add(lanes);
+            String name, Merged files, IndexOptions options, List<MergeLanes> bucketLanes) {
+        MergeLanes lanes = new MergeLanes(name, files, options, bucketLanes);
+        bucketLanes.add(lanes);
         return lanes;
     }
 
-    /** Requests whatever is due. Any thread. */
+    /** Schedules all joins and merges that are due. Thread-safe. */
     public void request() {
         List<SegmentRange> ranges = files.ranges();
         if (files.unjoined() > 0) joining.request();
@@ -110,25 +110,25 @@ public final class MergeLanes implements AutoCloseable {
         if (plan.nextLong(ranges).isPresent()) mergingLong.request();
     }
 
-    /** Whether merges of the bucket are slower than its appends. Any thread. */
+    /** Returns true if the bucket's merges are falling behind its appends. Thread-safe. */
     boolean isLate() {
-        return isShortLate() || isLongLate();
+        return hasShortBacklog() || hasLongBacklog();
     }
 
-    /** Whether more files of short merges wait than look-ups should have to ask. */
-    private boolean isShortLate() {
-        return ofBucket.stream()
+    /** Returns true if so many small files await merging that lookups would slow down. */
+    private boolean hasShortBacklog() {
+        return bucketLanes.stream()
                 .anyMatch(lanes ->
                         lanes.files.unjoined() > MAX_UNJOINED
                                 || plan.hasMoreShort(lanes.files.ranges(), MAX_WAITING));
     }
 
-    private boolean isLongLate() {
-        return ofBucket.stream()
+    private boolean hasLongBacklog() {
+        return bucketLanes.stream()
                 .anyMatch(lanes -> plan.hasMoreLong(lanes.files.ranges(), MAX_WAITING));
     }
 
-    /** Last failure, null once the work has succeeded. */
+    /** Returns the message of the last failure, or null once that work has succeeded. */
     @Nullable String lastError() {
         return Stream.of(joining, mergingShort, mergingLong)
                 .map(BackgroundTask::lastError)
@@ -137,17 +137,16 @@ public final class MergeLanes implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** Whether merges are to end. */
     boolean isStopped() {
         return mergingShort.isClosed();
     }
 
-    /** Joins what is to be joined, in this thread and without a rest, and no more afterwards. */
+    /** Runs the pending joins on this thread without throttling, and schedules no more. */
     void finishJoining() {
         joining.finish();
     }
 
-    /** Begins no more merges, and waits for those under way: they are to ask {@link #isStopped}. */
+    /** Stops scheduling and waits for running merges, which must poll {@link #isStopped}. */
     @Override
     public void close() {
         joining.stop();
@@ -160,17 +159,17 @@ public final class MergeLanes implements AutoCloseable {
 
     private boolean join() throws IOException {
         Supplier<WritePace> pace =
-                () -> joining.isClosed() || isShortLate() ? WritePace.PROMPT : WritePace.STEADY;
+                () -> joining.isClosed() || hasShortBacklog() ? WritePace.PROMPT : WritePace.STEADY;
         return afterMerge(files.joinNext(pace));
     }
 
     private boolean mergeShort() throws IOException {
-        Supplier<WritePace> pace = () -> pace(isShortLate(), options.merging());
+        Supplier<WritePace> pace = () -> pace(hasShortBacklog(), options.merging());
         return merge(MergePlan::nextShort, range -> files.merge(range, pace));
     }
 
     private boolean mergeLong() throws IOException {
-        Supplier<WritePace> pace = () -> pace(isLongLate(), options.mergingLong());
+        Supplier<WritePace> pace = () -> pace(hasLongBacklog(), options.mergingLong());
         return merge(MergePlan::nextLong, range -> files.merge(range, pace));
     }
 
@@ -179,14 +178,14 @@ public final class MergeLanes implements AutoCloseable {
         return thread.isWaitedFor() ? WritePace.STEADY : WritePace.LEISURELY;
     }
 
-    /** Choice among neighbours that no merge has. */
-    interface Choice {
-        Optional<SegmentRange> among(MergePlan plan, List<SegmentRange> free);
+    /** Selects the next merge from adjacent ranges that no other merge has claimed. */
+    interface MergeSelector {
+        Optional<SegmentRange> select(MergePlan plan, List<SegmentRange> free);
     }
 
-    /** Claims the segments that are chosen while they are merged; false if nothing was merged. */
-    boolean merge(Choice choice, Merge merge) throws IOException {
-        Optional<SegmentRange> due = claim(choice);
+    /** Selects, claims and merges a segment range; returns false if nothing was merged. */
+    boolean merge(MergeSelector selector, Merge merge) throws IOException {
+        Optional<SegmentRange> due = claim(selector);
         if (due.isEmpty()) return false;
         boolean isMerged;
         try {
@@ -207,16 +206,16 @@ public final class MergeLanes implements AutoCloseable {
         return isMerged;
     }
 
-    private Optional<SegmentRange> claim(Choice choice) {
+    private Optional<SegmentRange> claim(MergeSelector selector) {
         synchronized (claimed) {
-            List<List<SegmentRange>> stretches = new ArrayList<>(List.of(new ArrayList<>()));
+            List<List<SegmentRange>> freeSpans = new ArrayList<>(List.of(new ArrayList<>()));
             for (SegmentRange range : files.ranges()) {
-                if (claimed.stream().anyMatch(range::overlaps)) stretches.add(new ArrayList<>());
-                else stretches.getLast().add(range);
+                if (claimed.stream().anyMatch(range::overlaps)) freeSpans.add(new ArrayList<>());
+                else freeSpans.getLast().add(range);
             }
             Optional<SegmentRange> due =
-                    stretches.stream()
-                            .flatMap(free -> choice.among(plan, free).stream())
+                    freeSpans.stream()
+                            .flatMap(free -> selector.select(plan, free).stream())
                             .findFirst();
             due.ifPresent(claimed::add);
             return due;

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 
-/** The event entries of several indexes as one. */
+/** Merges several sorted event cursors into one. */
 final class MergingEventCursor implements EventCursor {
     private static final Comparator<EventCursor> ORDER =
             (a, b) -> {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 
-/** The series entries of several indexes as one. */
+/** Merges several sorted series cursors into one. */
 final class MergingSeriesCursor implements SeriesCursor {
     private static final Comparator<SeriesCursor> ORDER =
             (a, b) -> {

@@ -6,45 +6,41 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Syncs a file that is written front to back, and rests, as its {@link WritePace} says. */
+/** Throttles a sequential file write by syncing and pausing according to a {@link WritePace}. */
 public final class PacedWriting {
-    /** Shortest rest: shorter ones are left out, since they would last longer than asked for. */
-    private static final long MIN_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** Shorter pauses are skipped, because the thread would sleep longer than requested. */
+    private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final DeviceFile file;
     private final Supplier<WritePace> pace;
-    private long lastRestOffset;
+    private long lastPauseOffset;
     private long workingSinceNanos = System.nanoTime();
 
-    /**
-     * Begins with an empty file.
-     *
-     * @param pace asked for again and again: it may change meanwhile
-     */
+    /** Starts throttling an empty file. {@code pace} is polled, so it may change while writing. */
     public PacedWriting(DeviceFile file, Supplier<WritePace> pace) {
         this.file = file;
         this.pace = pace;
     }
 
-    /** Syncs and rests if that is due after writing up to this offset. */
+    /** Syncs and pauses if enough bytes have been written since the last pause. */
     public void keepPace(long fileOffset) throws IOException {
         WritePace current = pace.get();
-        if (current.isSyncDue(fileOffset - lastRestOffset)) {
+        if (current.isSyncDue(fileOffset - lastPauseOffset)) {
             file.sync();
-            rest(current, fileOffset);
+            pause(current, fileOffset);
         }
     }
 
-    /** Rests after the last byte: the next file may follow at once. */
+    /** Pauses after the last byte, because the next file may follow immediately. */
     public void end(long fileOffset) {
-        rest(pace.get(), fileOffset);
+        pause(pace.get(), fileOffset);
     }
 
-    private void rest(WritePace current, long fileOffset) {
+    private void pause(WritePace current, long fileOffset) {
         long workNanos = System.nanoTime() - workingSinceNanos;
-        long restNanos = current.restNanos(fileOffset - lastRestOffset, workNanos);
-        if (restNanos >= MIN_REST_NANOS) LockSupport.parkNanos(restNanos);
-        lastRestOffset = fileOffset;
+        long pauseNanos = current.pauseNanos(fileOffset - lastPauseOffset, workNanos);
+        if (pauseNanos >= MIN_PAUSE_NANOS) LockSupport.parkNanos(pauseNanos);
+        lastPauseOffset = fileOffset;
         workingSinceNanos = System.nanoTime();
     }
 }

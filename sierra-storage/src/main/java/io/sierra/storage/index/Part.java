@@ -5,24 +5,24 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of a segment that were confirmed between two {@link Bookmark}s. A long segment is
- * indexed part by part, so that neither the heap nor a start has to take all of it; the tables of
- * its parts are joined when it has ended.
+ * The events of a segment that were committed between two {@link Bookmark}s. A large segment is
+ * indexed in parts, to bound heap use and recovery time. The parts' tables are joined after the
+ * segment is sealed.
  *
- * @param number from 0 on in its segment
- * @param from null for the beginning of the segment
- * @param to null for the end of the segment
+ * @param number zero-based position within the segment
+ * @param from null at the start of the segment
+ * @param to null at the end of the segment
  */
 public record Part(int number, @Nullable Bookmark from, @Nullable Bookmark to) {
-    /** All of a segment, or of several. */
+    /** The part that spans one or more whole segments. */
     public static final Part WHOLE = new Part(0, null, null);
 
-    /** A part that a rebuild has written to spare the heap, and that is never read again. */
+    /** Returns a temporary part, which a rebuild spills to disk and whose frames are not reread. */
     static Part temporary(int number) {
         return new Part(number, null, Bookmark.at(0));
     }
 
-    /** Place of a part among those of all segments, as one ascending number. */
+    /** Combines a segment and part number into one value that sorts in log order. */
     static long position(int segment, int number) {
         return (long) segment << Integer.SIZE | number;
     }
@@ -35,7 +35,7 @@ public record Part(int number, @Nullable Bookmark from, @Nullable Bookmark to) {
         return to == null;
     }
 
-    /** Offset in the segment from which on its frames are read; 0 for the beginning. */
+    /** Returns the file offset at which a scan of this part starts; 0 for the first part. */
     public long startOffset() {
         return from == null ? 0 : from.fileOffset();
     }
@@ -44,12 +44,12 @@ public record Part(int number, @Nullable Bookmark from, @Nullable Bookmark to) {
         return new Part(number, from, bookmark);
     }
 
-    /** The rest of the segment after this part, which is not the last one. */
+    /** Returns the remainder of the segment after this part, which must not be the last part. */
     Part rest() {
         return new Part(number + 1, Objects.requireNonNull(to), null);
     }
 
-    /** Its number in the names of files, see {@link IndexFileId#part}. */
+    /** Returns the part number used in file names; see {@link IndexFileId#part}. */
     int fileNumber() {
         return isWhole() ? IndexFileId.NO_PART : number;
     }

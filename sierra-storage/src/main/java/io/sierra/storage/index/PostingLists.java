@@ -3,12 +3,11 @@ package io.sierra.storage.index;
 import io.sierra.storage.concurrent.OwnedBy;
 
 /**
- * Frame offsets of the events of many series, in chunks that grow from 4 to 1,024 offsets.
+ * In-memory posting lists: the frame offsets of each series, in chunks of 4 to 1,024 offsets.
  *
- * <p>The state of a series is one long. Its upper half is the number of offsets. Its lower half is
- * the only offset, or from two on the address of the directory that lists the chunks. The chunk of
- * an index follows from arithmetic, so any offset is two reads away. Later appends never change the
- * offsets of an older state.
+ * <p>A list's state is one long. The upper half is the number of offsets. The lower half is the
+ * offset itself if there is only one, and otherwise the address of the chunk directory. The chunk
+ * for an index is computed, so any offset takes two reads. Appends never invalidate an older state.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class PostingLists {
@@ -23,7 +22,7 @@ final class PostingLists {
 
     private final IntArena arena = new IntArena();
 
-    /** State of a series with one offset. */
+    /** Returns the state of a new list with one offset. */
     long start(int units) {
         return state(1, units);
     }
@@ -34,7 +33,7 @@ final class PostingLists {
         int directory = count == 1 ? spill((int) state) : (int) state;
         int chunk = chunkOf(count);
         if (count == startOf(chunk)) {
-            directory = withRoomFor(directory, chunk);
+            directory = ensureCapacity(directory, chunk);
             arena.set(directory, chunk, arena.allocate(lengthOf(chunk)));
         }
         arena.set(arena.get(directory, chunk), count - startOf(chunk), units);
@@ -45,11 +44,7 @@ final class PostingLists {
         return (int) (state >>> Integer.SIZE);
     }
 
-    /**
-     * One offset, as an unsigned int.
-     *
-     * @param index below the count of {@code state}
-     */
+    /** Returns the offset at {@code index}, as an unsigned int. The index must be in range. */
     int get(long state, int index) {
         if (count(state) == 1) return (int) state;
         int chunk = chunkOf(index);
@@ -60,7 +55,7 @@ final class PostingLists {
         return arena.memoryBytes();
     }
 
-    /** Moves a lone offset to a first chunk and returns the directory. */
+    /** Moves a list's single inline offset into a first chunk, and returns the directory. */
     private int spill(int units) {
         int directory = arena.allocate(FIRST_DIRECTORY_LENGTH);
         int chunk = arena.allocate(lengthOf(0));
@@ -69,8 +64,8 @@ final class PostingLists {
         return directory;
     }
 
-    /** A directory is full when its length, always a power of two, has been reached. */
-    private int withRoomFor(int directory, int chunk) {
+    /** Returns the directory, doubled if it is full. Its capacity is always a power of two. */
+    private int ensureCapacity(int directory, int chunk) {
         if (chunk < FIRST_DIRECTORY_LENGTH || Integer.bitCount(chunk) != 1) return directory;
         int grown = arena.allocate(chunk * 2);
         arena.copy(directory, grown, chunk);

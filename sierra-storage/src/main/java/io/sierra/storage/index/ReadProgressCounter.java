@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import java.util.function.LongConsumer;
 
-/** Reports the number of bytes read, and takes it back if they have to be read again. */
+/** Forwards read progress to a listener, and can retract it if the bytes must be read again. */
 final class ReadProgressCounter implements LongConsumer {
     private final LongConsumer listener;
     private long bytes;
@@ -17,8 +17,8 @@ final class ReadProgressCounter implements LongConsumer {
         listener.accept(readBytes);
     }
 
-    /** Takes back all that it has reported. */
-    void takeBack() {
+    /** Retracts all progress reported so far. */
+    void retract() {
         listener.accept(-bytes);
         bytes = 0;
     }

@@ -4,81 +4,80 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One filter of the streams in the newest tables. A look-up of a stream that does not exist yet
- * asks two lines of it instead of a line of each of these tables, and by themselves only the older
- * tables, which are few and long.
+ * An in-memory Bloom filter over the streams of the newest index tables. A lookup of a new stream
+ * reads two cache lines here instead of one per table, and then probes only the few older tables.
  *
- * <p>Memory is bounded: there are two {@link Half}s, and when the newer one is full the older one
- * is dropped. A table counts as covered only if it begins in one of them. All of its streams are
- * there then, since a {@link IndexSnapshot} gets a new table after the filter has got its streams, and
- * merges add none. The filter is never written to disk.
+ * <p>To bound memory, there are two {@link FilterHalf}s, and the older is dropped when the newer is
+ * full. A table is covered only if it starts within one of them. The filter then has all its
+ * streams, because streams are added before the table enters an {@link IndexSnapshot}, and merges
+ * add no streams.
  *
- * @param newer takes the streams of new tables; null before the first one
- * @param older ends where the newer one begins
+ * @param newer receives the streams of new tables; null until the first table is flushed
+ * @param older covers the tables just before {@code newer}
  */
-record RecentStreamFilter(@Nullable Half newer, @Nullable Half older) {
+record RecentStreamFilter(@Nullable FilterHalf newer, @Nullable FilterHalf older) {
     static final RecentStreamFilter NONE = new RecentStreamFilter(null, null);
 
-    /** This filter after a table was added to that half, which may be the next one. */
+    /** Returns a filter whose newer half is {@code half}, rotating the halves if necessary. */
     @SuppressWarnings("ReferenceEquality")
-    RecentStreamFilter with(Half half) {
+    RecentStreamFilter with(FilterHalf half) {
         return half == newer ? this : new RecentStreamFilter(half, newer);
     }
 
-    /** Whether it has all streams of a table. */
+    /** Returns true if the filter contains all streams of a table. */
     boolean covers(IndexTable table) {
-        Half oldest = older == null ? newer : older;
+        FilterHalf oldest = older == null ? newer : older;
         return oldest != null && table.position() >= oldest.start;
     }
 
-    /** Whether a stream may be in the tables that it covers. */
+    /** Returns false if the stream is certainly absent from all covered tables. */
     boolean mayContain(long keyHigh) {
         return (newer != null && newer.mayContain(keyHigh))
                 || (older != null && older.mayContain(keyHigh));
     }
 
-    /** Reads the lines of a stream, so that the processor waits for those of many together. */
+    /** Reads a stream's filter lines, so that the cache misses of many lookups overlap. */
     long touch(long keyHigh) {
         return (newer == null ? 0 : newer.touch(keyHigh))
                 + (older == null ? 0 : older.touch(keyHigh));
     }
 
     /**
-     * A blocked Bloom filter, for one writer at a time. Readers need no lock: bits are only added,
-     * and those that matter to a reader were set before its snapshot was made.
+     * A blocked Bloom filter with a single writer. Readers need no lock, because bits are never
+     * cleared, and the bits that a reader needs were set before its snapshot was created.
      */
-    static final class Half {
-        /** Longs of a line, which is as long as a cache line. */
+    static final class FilterHalf {
+        /** Number of longs in one filter line, which is one cache line. */
         private static final int LINE = 8;
 
         private static final int BITS_PER_KEY = 6;
         private static final int BIT_NUMBER_BITS = 9;
         private static final int BIT_NUMBER_MASK = (1 << BIT_NUMBER_BITS) - 1;
 
-        /** Bits for each key when it is full: about one absent key in 200 passes then. */
-        private static final int ROOM_PER_KEY = 12;
+        /** Filter bits per key at full capacity, for a false positive rate of about 0.5%. */
+        private static final int CAPACITY_BITS_PER_KEY = 12;
 
-        /** {@link Part#position} of its first table. */
+        /** {@link Part#position} of the first table that this half covers. */
         private final long start;
 
         private final long[] words;
         private long keys;
 
-        Half(long start, long bytes) {
+        FilterHalf(long start, long bytes) {
             this.start = start;
             this.words = new long[(int) Math.max(1, bytes / Long.BYTES / LINE) * LINE];
         }
 
-        /** Number of streams that so many bytes are made for. */
+        /** Returns the number of streams that a filter of the given size is meant to hold. */
         static long capacityOf(long bytes) {
-            return bytes * Byte.SIZE / ROOM_PER_KEY;
+            return bytes * Byte.SIZE / CAPACITY_BITS_PER_KEY;
         }
 
         boolean isFull() {
             return keys >= capacityOf((long) words.length * Long.BYTES);
         }
 
-        /** Adds streams; lines ascend with the keys, so this walks through the memory once. */
+        /** Adds all streams of a cursor. Sorted keys fill the filter in one pass. */
         void addAll(SeriesCursor streams) throws IOException {
             while (streams.next()) {
                 long keyHigh = streams.keyHigh();
@@ -107,7 +106,7 @@ record RecentStreamFilter(@Nullable Half newer, @Nullable Half older) {
 
         private long touch(long keyHigh) {
             int line = lineOf(keyHigh);
-            return words[line] + words[line + LINE - 1]; // an array begins within a cache line
+            return words[line] + words[line + LINE - 1]; // unaligned: may span two cache lines
         }
 
         private int lineOf(long keyHigh) {

@@ -9,65 +9,61 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Segments whose own index was made again because events have expired. A run keeps its stale
- * entries of such a segment, and the segment's files stay beside it until it is written again: they
- * have what that takes, and tell a start that it is to be done.
+ * Tracks the segments that were reindexed after compaction removed expired events. A covering run
+ * keeps its stale entries until it is rewritten. Until then the segment's own index files remain,
+ * as input for the rewrite and as a marker that survives a restart.
  *
- * <p>Used under the lock of the {@link IndexReplacer}.
+ * <p>Guarded by the lock of the {@link IndexReplacer}.
  */
 final class ReindexedSegmentTracker {
     private final IndexTableStore store;
 
-    /** Number of the last renewal, by segment. */
-    private final NavigableMap<Integer, Long> numbers = new TreeMap<>();
+    /** Maps each segment to the serial number of its latest reindexing. */
+    private final NavigableMap<Integer, Long> serials = new TreeMap<>();
 
     private long count;
-    private boolean knowsDisk;
+    private boolean hasScannedDisk;
 
     ReindexedSegmentTracker(IndexTableStore store) {
         this.store = store;
     }
 
-    /**
-     * Tables of renewed segments, held for a merge.
-     *
-     * @param count of the renewals before it
-     */
-    record Held(List<IndexTable> tables, long count) implements AutoCloseable {
+    /** Tables of reindexed segments, held open for a merge that began at serial {@code count}. */
+    record PinnedTables(List<IndexTable> tables, long count) implements AutoCloseable {
         @Override
         public void close() {
             tables.forEach(IndexTable::discard);
         }
     }
 
-    /** Finds, once, those that an earlier process has left beside the runs among these tables. */
-    void findBeside(List<IndexTable> tables) throws IOException {
-        if (knowsDisk || !store.mayBeStale()) return;
+    /** On the first call, finds segment indexes that an earlier process left next to runs. */
+    void loadFromDisk(List<IndexTable> tables) throws IOException {
+        if (hasScannedDisk || !store.mayBeStale()) return;
         for (IndexTable table : tables) {
-            if (table.isOfOneSegment()) continue;
+            if (table.isSingleSegment()) continue;
             store.segmentsWithFiles(table.segments())
-                    .forEach(segment -> numbers.putIfAbsent(segment, 0L));
+                    .forEach(segment -> serials.putIfAbsent(segment, 0L));
         }
-        knowsDisk = true;
+        hasScannedDisk = true;
     }
 
     void add(int segment) {
-        numbers.put(segment, ++count);
+        serials.put(segment, ++count);
     }
 
     boolean contains(int segment) {
-        return numbers.containsKey(segment);
+        return serials.containsKey(segment);
     }
 
     Set<Integer> within(SegmentRange range) {
-        return Set.copyOf(numbersWithin(range).keySet());
+        return Set.copyOf(serialsWithin(range).keySet());
     }
 
-    /** Opens the tables of those in a range. One that a crash has left in part is made again. */
-    Held hold(SegmentRange range) throws IOException {
-        Held held = new Held(new ArrayList<>(), count);
+    /** Opens the reindexed tables in a range, rebuilding any that a crash left incomplete. */
+    PinnedTables hold(SegmentRange range) throws IOException {
+        PinnedTables held = new PinnedTables(new ArrayList<>(), count);
         try {
-            for (int segment : numbersWithin(range).keySet()) held.tables.add(openOrRenew(segment));
+            for (int segment : serialsWithin(range).keySet()) held.tables.add(openOrRenew(segment));
             return held;
         } catch (IOException | RuntimeException | Error e) {
             held.close();
@@ -83,12 +79,12 @@ final class ReindexedSegmentTracker {
         }
     }
 
-    /** Forgets those that a new run has; others were renewed while it was written. */
-    void onMerged(SegmentRange run, Held merged) {
-        numbersWithin(run).values().removeIf(number -> number <= merged.count);
+    /** Removes the segments that a new run includes, except those reindexed during the merge. */
+    void onMerged(SegmentRange run, PinnedTables merged) {
+        serialsWithin(run).values().removeIf(serial -> serial <= merged.count);
     }
 
-    private Map<Integer, Long> numbersWithin(SegmentRange range) {
-        return numbers.subMap(range.first(), true, range.last(), true);
+    private Map<Integer, Long> serialsWithin(SegmentRange range) {
+        return serials.subMap(range.first(), true, range.last(), true);
     }
 }

@@ -63,7 +63,7 @@ final class ScratchIndexSet implements AutoCloseable {
         }
     }
 
-    /** The mapped files, which together have each added entry once. */
+    /** Returns the mapped files, which together contain each added entry exactly once. */
     Stream<IndexFile> files() {
         return Stream.concat(runFiles.stream(), segmentFiles.stream());
     }

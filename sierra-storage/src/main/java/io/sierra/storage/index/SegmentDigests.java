@@ -4,9 +4,8 @@ import java.io.IOException;
 import java.util.Collection;
 
 /**
- * One number for all entries that an index has of a segment, whatever their order. A run is
- * compared with the frames by these: its segments have no index files, and all of them together do
- * not fit into memory.
+ * An order-independent digest of each segment's index entries. Digests let a run be compared with
+ * the frames, although its segments have no index files and their indexes do not all fit in memory.
  */
 public final class SegmentDigests {
     private final SegmentRange segments;
@@ -17,7 +16,7 @@ public final class SegmentDigests {
         this.digests = new long[segments.length()];
     }
 
-    /** The digest of a whole segment's index. */
+    /** Computes the digest of a whole segment's index. */
     public static long of(ScannedIndex index) throws IOException {
         int segment = index.segmentNumber();
         SegmentDigests one = new SegmentDigests(new SegmentRange(segment, segment));
@@ -28,18 +27,18 @@ public final class SegmentDigests {
     }
 
     /**
-     * The digests of a run's segments.
+     * Computes the digest of each segment in a run.
      *
-     * @throws CorruptIndexException if entries are out of order, or of other segments
+     * @throws CorruptIndexException if entries are out of order, or belong to other segments
      */
     static SegmentDigests of(SegmentRange run, Collection<IndexFile> files) throws IOException {
         SegmentDigests all = new SegmentDigests(run);
         for (IndexFile file : files) {
-            boolean isSound =
+            boolean isValid =
                     file.header().id().kind() == IndexKind.EVENT
                             ? all.add(new EventIndexFile(file).cursor())
                             : all.add(new SeriesIndexFile(file).cursor());
-            if (!isSound) throw file.corrupt("entries are out of order, or of other segments");
+            if (!isValid) throw file.corrupt("entries are out of order, or of other segments");
         }
         return all;
     }
@@ -48,9 +47,9 @@ public final class SegmentDigests {
         return digests[segment - segments.first()];
     }
 
-    /** Returns whether the entries ascend, and are of these segments. */
+    /** Digests the entries; returns false if any is out of order or outside the segment range. */
     private boolean add(EventCursor events) throws IOException {
-        long hash = 0; // of no event
+        long hash = 0; // no event hashes to 0
         long location = 0;
         while (events.next()) {
             int order = Long.compareUnsigned(events.hash(), hash);

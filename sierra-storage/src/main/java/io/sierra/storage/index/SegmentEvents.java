@@ -3,14 +3,14 @@ package io.sierra.storage.index;
 import io.sierra.storage.segment.Bookmark;
 import java.io.IOException;
 
-/** Source of the confirmed events of a sealed segment, to rebuild its index. */
+/** Replays the committed events of a sealed segment, so that its index can be rebuilt. */
 @FunctionalInterface
 public interface SegmentEvents {
-    /** Stands for a data length that is unknown until the segment is read. */
+    /** Sentinel for a data length that is unknown until the segment is read. */
     long UNKNOWN_LENGTH = -1;
 
     /**
-     * Reads all confirmed events of a segment, from any thread, several segments at a time.
+     * Replays all committed events of a segment. May run concurrently for different segments.
      *
      * @return length of the segment's data in bytes
      * @throws IOException if the segment cannot be read completely
@@ -18,46 +18,45 @@ public interface SegmentEvents {
     long replay(int segmentNumber, EventSink sink) throws IOException;
 
     /**
-     * Does the same for a part of a segment, which may be the open one if the part has an end.
-     *
-     * @return end of the part's frames
+     * Replays one part of a segment, and returns the offset at which its frames end. The segment
+     * may be the open segment if the part has an end bookmark.
      */
     default long replay(int segmentNumber, Part part, EventSink sink) throws IOException {
         throw new IOException("segment " + segmentNumber + " cannot be read in parts");
     }
 
-    /** Number of sequences in all partitions when a segment began; 0 if it is unknown. */
+    /** Returns the total sequence count of all partitions at a segment's start; 0 if unknown. */
     default long eventsBefore(int segmentNumber) {
         return 0;
     }
 
-    /** Whether the frames are there that it takes to read on at a bookmark. */
+    /** Returns true if the frames needed to resume a scan at a bookmark are present. */
     default boolean canGoOnAt(int segmentNumber, Bookmark bookmark) throws IOException {
         return true;
     }
 
     /**
-     * Makes the losses durable that replays have found. Called before an index is written: it
-     * leaves them out, and once it is there the segment is not read again.
+     * Durably records the losses that replays have found. Called before an index is written,
+     * because the index omits lost events and the segment is not scanned again afterwards.
      *
-     * @throws IOException if that fails; the index must not be written then
+     * @throws IOException if that fails, in which case the index must not be written
      */
     default void noteDamage() throws IOException {}
 
     /**
-     * Length of a sealed segment's data in bytes if it is cheap to find, else {@link
-     * #UNKNOWN_LENGTH}. An index that was made from another length is rebuilt.
+     * Returns a sealed segment's data length if that is cheap to find, or {@link #UNKNOWN_LENGTH}.
+     * An index that was built from a different length is rebuilt.
      */
     default long dataLengthBytes(int segmentNumber) {
         return UNKNOWN_LENGTH;
     }
 
-    /** Whether events may have expired, so that indexes may be stale. Any thread. */
+    /** Returns true if events may have expired, so that indexes may be stale. Thread-safe. */
     default boolean mayHaveExpired() {
         return false;
     }
 
-    /** Approximate number of bytes that {@link #replay} reads; 0 if it is unknown. */
+    /** Estimates the number of bytes that {@link #replay} reads; 0 if unknown. */
     default long replayBytes(int segmentNumber) throws IOException {
         return 0;
     }

@@ -1,11 +1,6 @@
 package io.sierra.storage.index;
 
-/**
- * Consecutive segments.
- *
- * @param first inclusive
- * @param last inclusive
- */
+/** A range of consecutive segments; both bounds are inclusive. */
 public record SegmentRange(int first, int last) {
 
     public int length() {

@@ -4,14 +4,11 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
 import java.io.IOException;
 
-/** Test for the streams that a sealed segment may have, by its index. */
+/** Uses a sealed segment's index to test whether the segment may contain a stream. */
 public final class SegmentStreams {
     private SegmentStreams() {}
 
-    /**
-     * Whether a segment may have events of a stream; false is certain, true is also returned if the
-     * segment has no usable index.
-     */
+    /** Returns false only if the segment has a usable index that lacks the stream. */
     public static boolean mayContain(
             Device device, String bucketDirectory, int segment, long keyHigh) throws IOException {
         try (MappingCache mappings = new MappingCache(device, IndexKind.values().length)) {

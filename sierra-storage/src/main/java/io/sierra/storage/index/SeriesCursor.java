@@ -2,9 +2,9 @@ package io.sierra.storage.index;
 
 import java.io.IOException;
 
-/** Entries of series in ascending order of key (unsigned), then first number. */
+/** A cursor over stream or partition index entries, sorted by unsigned key and first number. */
 interface SeriesCursor {
-    /** Moves to the next entry, the first one at the first call; false at the end. */
+    /** Advances to the next entry; returns false at the end. */
     boolean next() throws IOException;
 
     long keyHigh();
@@ -14,19 +14,14 @@ interface SeriesCursor {
     /** First stream version or partition sequence that the entry covers. */
     long firstNumber();
 
-    /** See {@link FoundEvent#hasDefaultPartitionKey}; for partitions false. */
+    /** Like {@link FoundEvent#hasDefaultPartitionKey}; always false for partitions. */
     boolean hasDefaultPartitionKey();
 
     /** Number of events that the entry covers. */
     int count();
 
-    /** The segment that holds the events. */
     int segmentNumber();
 
-    /**
-     * Offset of the frame with one of the events, in units.
-     *
-     * @param index of the event in the entry, below its count
-     */
+    /** Returns the frame offset, in 8-byte units, of the entry's event at {@code index}. */
     int units(int index) throws IOException;
 }

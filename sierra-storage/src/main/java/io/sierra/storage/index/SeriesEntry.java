@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The events of one stream or partition in one segment, or a piece of them: after lost numbers,
- * another entry of the same key continues. Sorted by key (unsigned), then first number.
- * docs/internals/index-format.md#partition-and-stream-entries has the table of the fields.
+ * Layout of a stream or partition index entry, which covers consecutive events in one segment.
+ * After a gap, another entry with the same key follows. Entries are sorted by unsigned key, then by
+ * first number. See docs/internals/index-format.md#partition-and-stream-entries for the fields.
  */
 final class SeriesEntry {
     static final int KEY_HIGH_OFFSET = 0;
@@ -18,12 +18,12 @@ final class SeriesEntry {
     static final int FLAGS_OFFSET = COUNT_OFFSET + Integer.BYTES;
     static final int LENGTH = FLAGS_OFFSET + Integer.BYTES;
 
-    /** Bit of the flags. */
+    /** Flag: all events of the entry use their stream's default partition key. */
     static final int DEFAULT_PARTITION_KEY = 1;
 
     private SeriesEntry() {}
 
-    /** Puts the entry at a cursor. */
+    /** Writes the cursor's current entry to a buffer. */
     static void encode(ByteBuffer buffer, SeriesCursor cursor, long firstPosting)
             throws IOException {
         int count = cursor.count();

@@ -1,10 +1,10 @@
 package io.sierra.storage.index;
 
-/** The stream or partition index of a segment or a run: key and number to location. */
+/** Reads a stream or partition index, which maps a key and a number to a frame location. */
 final class SeriesIndexFile {
     private static final int KEY_WORDS = 3;
 
-    /** Position of an entry that is not there. */
+    /** Sentinel position for an entry that does not exist. */
     private static final long NONE = -1;
 
     private final IndexFile file;
@@ -23,17 +23,13 @@ final class SeriesIndexFile {
         return search;
     }
 
-    /** The last number of a series, -1 if it has none here. */
+    /** Returns the last number of a series, or -1 if this file does not contain the series. */
     long lastNumber(long keyHigh, long keyLow) throws CorruptIndexException {
         long at = find(keyHigh, keyLow, Long.MAX_VALUE);
         return at == NONE ? -1 : firstNumber(at) + count(at) - 1;
     }
 
-    /**
-     * The largest number of a series up to this one, -1 if it has none here.
-     *
-     * @param found takes its details
-     */
+    /** Returns the highest number at or below {@code number}, or -1, and fills {@code found}. */
     long lastNumberUpTo(long keyHigh, long keyLow, long number, FoundEvent found)
             throws CorruptIndexException {
         long at = find(keyHigh, keyLow, number);
@@ -47,7 +43,7 @@ final class SeriesIndexFile {
         return first + index;
     }
 
-    /** The smallest number of a series from this one on, -1 if it has none here. */
+    /** Returns the lowest number of a series at or above {@code number}, or -1. */
     long firstNumberFrom(long keyHigh, long keyLow, long number) throws CorruptIndexException {
         long entry = search.floor(keyHigh, keyLow, number);
         long at = positionOf(entry, keyHigh, keyLow);
@@ -59,13 +55,10 @@ final class SeriesIndexFile {
     }
 
     /**
-     * Locations of those numbers in a range that are here.
+     * Stores the location of each indexed number n in [first, end) at {@code locations[n - first]}.
      *
-     * @param first of the range
-     * @param end of the range, exclusive
-     * @param locations takes that of number n at n - {@code first}
-     * @return the smallest number of the series that was found, or {@code end}: if it is above
-     *     {@code first}, older indexes may have the rest
+     * @return the lowest number of the series found, or {@code end}; if the result is above {@code
+     *     first}, older indexes may contain the remaining numbers
      */
     long locate(long keyHigh, long keyLow, long first, long end, long[] locations)
             throws CorruptIndexException {
@@ -87,7 +80,7 @@ final class SeriesIndexFile {
         return oldest;
     }
 
-    /** Whether a series whose key begins like this has events in a segment. */
+    /** Returns true if a series with this upper key half has events in the segment. */
     boolean hasEntry(long keyHigh, int segment) throws CorruptIndexException {
         for (long entry = search.floor(keyHigh, -1, Long.MAX_VALUE); entry >= 0; entry--) {
             long at = search.position(entry);
@@ -97,7 +90,7 @@ final class SeriesIndexFile {
         return false;
     }
 
-    /** Shows the place of each number in a segment, by key, then number. */
+    /** Visits each number of a segment with its frame offset, sorted by key, then number. */
     void forEach(int segment, IndexCheck.NumberVisitor visitor) throws CorruptIndexException {
         FileCursor cursor = new FileCursor();
         while (cursor.next()) {
@@ -113,12 +106,12 @@ final class SeriesIndexFile {
         }
     }
 
-    /** Position of the entry of a series with the largest first number up to {@code number}. */
+    /** Returns the position of the series' last entry that starts at or before {@code number}. */
     private long find(long keyHigh, long keyLow, long number) throws CorruptIndexException {
         return positionOf(search.floor(keyHigh, keyLow, number), keyHigh, keyLow);
     }
 
-    /** Position of an entry; {@link #NONE} if there is no such one, or it is of another series. */
+    /** Returns an entry's position, or {@link #NONE} if it is out of range or has another key. */
     private long positionOf(long entry, long keyHigh, long keyLow) throws CorruptIndexException {
         if (entry < 0 || entry >= file.header().entryCount()) return NONE;
         long at = search.position(entry);
@@ -127,8 +120,6 @@ final class SeriesIndexFile {
                 ? at
                 : NONE;
     }
-
-    // Fields of the entry at a position of the file:
 
     private long firstNumber(long at) {
         return file.longAt(at + SeriesEntry.FIRST_NUMBER_OFFSET);
@@ -140,13 +131,11 @@ final class SeriesIndexFile {
         return count;
     }
 
-    /** See {@link FoundEvent#hasDefaultPartitionKey}. */
     private boolean hasDefaultPartitionKey(long at) {
         int flags = file.intAt(at + SeriesEntry.FLAGS_OFFSET);
         return (flags & SeriesEntry.DEFAULT_PARTITION_KEY) != 0;
     }
 
-    /** The segment that has its events. */
     private int segmentNumber(long at) throws CorruptIndexException {
         IndexFileId id = file.header().id();
         int segment = FrameLocation.segmentNumber(lastLocation(at));
@@ -156,7 +145,7 @@ final class SeriesIndexFile {
         return segment;
     }
 
-    /** File offset of the frame of its {@code index}th number, in units of 8 bytes. */
+    /** Returns the frame offset, in 8-byte units, of the entry's event at {@code index}. */
     private int units(long at, long index, int count) throws CorruptIndexException {
         if (index == count - 1) return (int) lastLocation(at);
         long posting = file.longAt(at + SeriesEntry.FIRST_POSTING_OFFSET) + index;
@@ -174,7 +163,7 @@ final class SeriesIndexFile {
         return new FileCursor();
     }
 
-    /** A cursor for copying, see {@link IndexFile#unverified}. */
+    /** Returns a cursor that re-verifies each block; see {@link IndexFile#unverified}. */
     SeriesCursor copyingCursor() {
         return new SeriesIndexFile(file.unverified()).cursor();
     }

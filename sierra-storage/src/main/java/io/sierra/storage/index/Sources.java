@@ -9,8 +9,8 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Indexes of segments of one bucket, from files or in memory, whose entries are read in one common
- * order. Nothing of the files is held on the heap.
+ * A set of segment indexes of one bucket, in files or in memory, whose entries can be scanned in
+ * one merged order. File contents are not copied to the heap.
  */
 public final class Sources implements AutoCloseable {
     private final IndexFileMapper mappings;
@@ -20,34 +20,33 @@ public final class Sources implements AutoCloseable {
     private final List<IndexFile> files = new ArrayList<>();
     private final List<CheckedRun> runs = new ArrayList<>();
 
-    /** Begins without any index of this bucket. */
     public Sources(IndexCheck check) {
         this.mappings = new IndexFileMapper(check);
         this.copies = new ScratchIndexSet(check);
     }
 
-    /** Adds an index that is complete. */
+    /** Adds an in-memory index that is no longer written to. */
     public void add(OpenIndex index) {
         open.add(index);
     }
 
-    /** Adds an index that is complete, and that its owner closes. */
+    /** Adds an index that is no longer written to. The caller must close it. */
     public void add(ScannedIndex index) {
         scanned.add(index);
     }
 
-    /** Adds the files of a segment on a device; they stay open until {@link #close}. */
+    /** Adds a segment's index files, which stay open until {@link #close}. */
     public void add(Device device, int segment) throws IOException {
         files.addAll(map(device, new SegmentRange(segment, segment), IndexFileId.NO_PART).values());
     }
 
-    /** Adds a copy of an index, which is written to a scratch device. Segments must ascend. */
+    /** Adds a copy of an index, written to a scratch device. Add segments in ascending order. */
     public void addCopy(Device scratch, ScannedIndex index, long dataLengthBytes)
             throws IOException {
         copies.add(scratch, index, dataLengthBytes);
     }
 
-    /** Adds a run, of which only the segments count that it is told to {@link CheckedRun#use}. */
+    /** Adds a run. Only the segments selected by {@link CheckedRun#use} are scanned. */
     void add(CheckedRun run) {
         runs.add(run);
     }
@@ -57,46 +56,36 @@ public final class Sources implements AutoCloseable {
         return mappings.map(device, range, part);
     }
 
-    /** Versions of a stream in one segment, without a gap. */
+    /** A range of consecutive versions of one stream within one segment. */
     public interface StreamPiece {
-        /** Upper half of the stream's key. */
         long keyHigh();
 
-        /** Lower half of the stream's key. */
         long keyLow();
 
         long firstVersion();
 
         int count();
 
-        /**
-         * {@link FrameLocation} of the frame with one of them.
-         *
-         * @param index below {@link #count}
-         */
+        /** Returns the {@link FrameLocation} of the range's event at {@code index}. */
         long location(int index) throws IOException;
     }
 
     @FunctionalInterface
     public interface StreamVisitor {
-        /** Takes a piece, which is valid only until this method returns. */
+        /** Receives a version range, which is valid only until this method returns. */
         void stream(StreamPiece piece) throws IOException;
     }
 
     @FunctionalInterface
     public interface PairVisitor {
-        /** Takes the {@link FrameLocation}s of events whose ids are probably equal. */
+        /** Receives the {@link FrameLocation}s of two events whose ids have the same hash. */
         void pair(long location, long laterLocation) throws IOException;
     }
 
-    /**
-     * Shows the piece that each segment has of each stream, by stream, then by version.
-     *
-     * @param bytesRead takes, now and then, the number of bytes read since its last call
-     */
+    /** Visits all version ranges, by stream and version; {@code bytesRead} receives progress. */
     public void forEachStream(StreamVisitor visitor, LongConsumer bytesRead) throws IOException {
         MergingSeriesCursor all = new MergingSeriesCursor(series(IndexKind.STREAM));
-        StreamPiece piece = new PieceAt(all);
+        StreamPiece piece = new CursorEntryView(all);
         IndexWalk walk = new IndexWalk(bytesOf(IndexKind.STREAM), bytesRead);
         while (all.next()) {
             visitor.stream(piece);
@@ -105,8 +94,8 @@ public final class Sources implements AutoCloseable {
         walk.end();
     }
 
-    /** The entry of a cursor. */
-    private record PieceAt(SeriesCursor cursor) implements StreamPiece {
+    /** A view of a cursor's current entry. */
+    private record CursorEntryView(SeriesCursor cursor) implements StreamPiece {
         @Override
         public long keyHigh() {
             return cursor.keyHigh();
@@ -133,14 +122,10 @@ public final class Sources implements AutoCloseable {
         }
     }
 
-    /**
-     * Shows events whose ids have the same hash.
-     *
-     * @param bytesRead takes, now and then, the number of bytes read since its last call
-     */
+    /** Visits pairs of events whose ids have the same hash; {@code bytesRead} receives progress. */
     public void forEachEqualId(PairVisitor visitor, LongConsumer bytesRead) throws IOException {
         MergingEventCursor all = new MergingEventCursor(events());
-        long hash = 0; // of no event
+        long hash = 0; // no event hashes to 0
         long location = FrameLocation.NONE;
         IndexWalk walk = new IndexWalk(bytesOf(IndexKind.EVENT), bytesRead);
         while (all.next()) {

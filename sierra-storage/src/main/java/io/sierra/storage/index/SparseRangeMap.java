@@ -7,33 +7,30 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pieces in which the series of an {@link MemorySeriesIndex} go on after holes. They are sorted, since a
- * partition may have one for each event that has not expired. One thread adds; any thread looks up.
+ * The ranges with which the series of a {@link MemorySeriesIndex} continue after gaps. The map is
+ * sorted, because a partition may have one range per unexpired event. One writer, many readers.
  */
 final class SparseRangeMap {
-    /** Approximate heap of a piece with its nodes. */
-    private static final int PIECE_BYTES = 120;
+    /** Approximate heap size of one range, including its skip list nodes. */
+    private static final int RANGE_BYTES = 120;
 
     private final PostingLists postings;
-    private final ConcurrentNavigableMap<Start, Piece> pieces = new ConcurrentSkipListMap<>();
+    private final ConcurrentNavigableMap<RangeKey, Range> ranges = new ConcurrentSkipListMap<>();
     private long count;
 
-    private record Start(long keyHigh, long keyLow, long number) implements Comparable<Start> {
+    private record RangeKey(long keyHigh, long keyLow, long number)
+            implements Comparable<RangeKey> {
         @Override
-        public int compareTo(Start other) {
+        public int compareTo(RangeKey other) {
             int order = Long.compareUnsigned(keyHigh, other.keyHigh);
             if (order == 0) order = Long.compareUnsigned(keyLow, other.keyLow);
             return order != 0 ? order : Long.compare(number, other.number);
         }
     }
 
-    /**
-     * Numbers without a gap; another piece takes its place when one is added.
-     *
-     * @param state of its {@link PostingLists}
-     */
-    record Piece(long firstNumber, long state, boolean hasDefaultPartitionKey) {
-        /** Exclusive. */
+    /** An immutable range of consecutive numbers, with its {@link PostingLists} state. */
+    record Range(long firstNumber, long state, boolean hasDefaultPartitionKey) {
+        /** Returns the exclusive end of the range. */
         long endNumber() {
             return firstNumber + PostingLists.count(state);
         }
@@ -43,24 +40,25 @@ final class SparseRangeMap {
         this.postings = postings;
     }
 
-    void put(long keyHigh, long keyLow, Piece piece) {
-        if (pieces.put(new Start(keyHigh, keyLow, piece.firstNumber), piece) == null) count++;
+    void put(long keyHigh, long keyLow, Range range) {
+        if (ranges.put(new RangeKey(keyHigh, keyLow, range.firstNumber), range) == null) count++;
     }
 
-    /** The last piece of a series that does not begin after a number, or null. */
-    @Nullable Piece upTo(long keyHigh, long keyLow, long number) {
-        return pieces.isEmpty()
+    /** Returns the last range of a series that starts at or before {@code number}, or null. */
+    @Nullable Range upTo(long keyHigh, long keyLow, long number) {
+        return ranges.isEmpty()
                 ? null
-                : ofSeries(pieces.floorEntry(new Start(keyHigh, keyLow, number)), keyHigh, keyLow);
+                : ofSeries(
+                        ranges.floorEntry(new RangeKey(keyHigh, keyLow, number)), keyHigh, keyLow);
     }
 
-    /** The first piece of a series that begins after a number, or null. */
-    @Nullable Piece after(long keyHigh, long keyLow, long number) {
-        return ofSeries(pieces.higherEntry(new Start(keyHigh, keyLow, number)), keyHigh, keyLow);
+    /** Returns the first range of a series that starts after {@code number}, or null. */
+    @Nullable Range after(long keyHigh, long keyLow, long number) {
+        return ofSeries(ranges.higherEntry(new RangeKey(keyHigh, keyLow, number)), keyHigh, keyLow);
     }
 
-    private static @Nullable Piece ofSeries(
-            Map.@Nullable Entry<Start, Piece> entry, long keyHigh, long keyLow) {
+    private static @Nullable Range ofSeries(
+            Map.@Nullable Entry<RangeKey, Range> entry, long keyHigh, long keyLow) {
         return entry != null && entry.getKey().keyHigh == keyHigh && entry.getKey().keyLow == keyLow
                 ? entry.getValue()
                 : null;
@@ -71,22 +69,22 @@ final class SparseRangeMap {
     }
 
     long memoryBytes() {
-        return count * PIECE_BYTES;
+        return count * RANGE_BYTES;
     }
 
-    /** All pieces in ascending order. Only for a complete index. */
+    /** Returns a sorted cursor over all ranges. The index must no longer be written to. */
     SeriesCursor cursor(int segmentNumber) {
-        Iterator<Map.Entry<Start, Piece>> entries = pieces.entrySet().iterator();
+        Iterator<Map.Entry<RangeKey, Range>> entries = ranges.entrySet().iterator();
         return new SeriesCursor() {
-            private Start start = new Start(0, 0, 0);
-            private Piece piece = new Piece(0, 0, /* hasDefaultPartitionKey= */ false);
+            private RangeKey start = new RangeKey(0, 0, 0);
+            private Range range = new Range(0, 0, /* hasDefaultPartitionKey= */ false);
 
             @Override
             public boolean next() {
                 if (!entries.hasNext()) return false;
-                Map.Entry<Start, Piece> entry = entries.next();
+                Map.Entry<RangeKey, Range> entry = entries.next();
                 start = entry.getKey();
-                piece = entry.getValue();
+                range = entry.getValue();
                 return true;
             }
 
@@ -102,17 +100,17 @@ final class SparseRangeMap {
 
             @Override
             public long firstNumber() {
-                return piece.firstNumber;
+                return range.firstNumber;
             }
 
             @Override
             public boolean hasDefaultPartitionKey() {
-                return piece.hasDefaultPartitionKey;
+                return range.hasDefaultPartitionKey;
             }
 
             @Override
             public int count() {
-                return PostingLists.count(piece.state);
+                return PostingLists.count(range.state);
             }
 
             @Override
@@ -122,7 +120,7 @@ final class SparseRangeMap {
 
             @Override
             public int units(int index) {
-                return postings.get(piece.state, index);
+                return postings.get(range.state, index);
             }
         };
     }

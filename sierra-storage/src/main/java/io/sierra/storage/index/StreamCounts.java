@@ -10,11 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Counts the events of each stream of a bucket, from its index files, without opening the bucket. A
- * server may have it open.
- *
- * <p>Streams come sorted by their keys, from all files at once, so memory does not grow with their
- * number.
+ * Counts the events of each stream from a bucket's index files, even while a server is running. The
+ * files are merged in key order, so memory use does not grow with the number of streams.
  */
 public final class StreamCounts implements AutoCloseable {
     private final Device device;
@@ -28,22 +25,11 @@ public final class StreamCounts implements AutoCloseable {
 
     @FunctionalInterface
     public interface Visitor {
-        /**
-         * Takes one stream.
-         *
-         * @param events number of its events
-         * @param lastSegment segment with the last of them
-         * @param lastVersion version of the last of them
-         */
+        /** Receives a stream's event count, and the segment and version of its last event. */
         void onStream(long keyHigh, long keyLow, long events, int lastSegment, long lastVersion);
     }
 
-    /**
-     * Opens the index files of a bucket.
-     *
-     * @param bucketDirectory on the device
-     * @param sealedSegments segments 0 to this, exclusive, are sealed
-     */
+    /** Opens the index files of a bucket's first {@code sealedSegments} segments. */
     public StreamCounts(Device device, String bucketDirectory, int sealedSegments)
             throws IOException {
         this.mappings =
@@ -65,12 +51,12 @@ public final class StreamCounts implements AutoCloseable {
         }
     }
 
-    /** Takes the events of the open segment, which has no index file. */
+    /** Returns a sink for the events of the open segment, which has no index files. */
     public EventSink openSegment() {
         return item -> open.withRoom().accept(item);
     }
 
-    /** Sealed segments that have no index yet, or a bad one: their events are not counted. */
+    /** Returns the sealed segments whose index is missing or corrupt, and so are not counted. */
     public List<Integer> withoutIndex() {
         return List.copyOf(withoutIndex);
     }
@@ -78,7 +64,7 @@ public final class StreamCounts implements AutoCloseable {
     public void forEach(Visitor visitor) throws IOException {
         List<SeriesCursor> cursors = new ArrayList<>();
         for (IndexTable table : tables) {
-            // A server may have merged the segment that was the open one a moment ago.
+            // A running server may have sealed and merged the open segment in the meantime.
             cursors.add(
                     new FilteredSeriesCursor(
                             table.series(IndexKind.STREAM).cursor(),
@@ -103,9 +89,7 @@ public final class StreamCounts implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the first segment that may have a version of a stream, the open one at the latest.
-     */
+    /** Returns the first segment that may contain a stream version; at most the open segment. */
     public int earliestSegmentOf(long keyHigh, long keyLow, long version) throws IOException {
         int first = withoutIndex.stream().reduce(sealedSegments, Math::min);
         long[] location = {FrameLocation.NONE};
@@ -123,7 +107,7 @@ public final class StreamCounts implements AutoCloseable {
         }
     }
 
-    /** File offset of the frame with an event of a stream, if an index of the segment tells it. */
+    /** Returns the frame offset of a stream version, if the segment's index contains it. */
     public Optional<Long> frameOffset(long keyHigh, long keyLow, int segment, long version)
             throws IOException {
         long[] location = new long[1];
@@ -148,7 +132,7 @@ public final class StreamCounts implements AutoCloseable {
                 }
             }
         } catch (CorruptIndexException _) {
-            // as if it were not there
+            // treat a corrupt index as missing
         }
     }
 
@@ -158,7 +142,7 @@ public final class StreamCounts implements AutoCloseable {
             List<IndexTable> found =
                     IndexTableLocator.openWholeOrParts(device, mappings, bucketDirectory, segment);
             if (found.isEmpty()) {
-                withoutIndex.add(segment++); // perhaps not finished yet
+                withoutIndex.add(segment++); // the index may still be being written
             } else {
                 SegmentRange range = found.getFirst().segments();
                 dropWithin(range);
@@ -168,7 +152,7 @@ public final class StreamCounts implements AutoCloseable {
         }
     }
 
-    /** Drops what a run has, too, that was finished after the first of its segments were opened. */
+    /** Drops the already opened tables that are covered by a run completed in the meantime. */
     private void dropWithin(SegmentRange run) {
         while (!tables.isEmpty() && run.overlaps(tables.getLast().segments())) {
             tables.removeLast().discard();

@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import io.sierra.protocol.id.PartitionKey;
 
-/** Halves of a stream's key in the indexes, by the version 5 UUID of its name and its partition. */
+/** Derives a stream's 128-bit index key from its partition and the UUIDv5 of its name. */
 public final class StreamHash {
     private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
 

@@ -5,20 +5,18 @@ import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
 /**
- * Places in memory that will be read soon. {@link #touch} reads them in loops that have little else
- * in them: a processor that waits for memory executes a few hundred later instructions meanwhile,
- * and waits for all reads among these together. The places must have been found before, in a loop
- * of their own.
+ * A list of memory ranges to prefetch. {@link #touch} reads them in tight loops, so that the cache
+ * misses overlap: a stalled CPU looks ahead only a few hundred instructions. The addresses must
+ * therefore be computed beforehand, in a separate loop.
  */
 public final class TouchList {
-    /** Bytes that a processor reads from memory at once. */
     public static final int CACHE_LINE_BYTES = 64;
 
     private static final int FIRST_CAPACITY = 64;
 
     /**
-     * Runs of places that share a memory segment, so that its bounds are checked once. Run r ends
-     * before place {@code runEnds[r]}.
+     * Groups consecutive ranges of the same memory segment, so that its bounds are checked once.
+     * Group r ends before range {@code runEnds[r]}.
      */
     private MemorySegment[] runSegments = new MemorySegment[FIRST_CAPACITY];
 
@@ -28,13 +26,13 @@ public final class TouchList {
     private long[] ends = new long[FIRST_CAPACITY];
     private int count;
 
-    /** Sum that nobody needs; without it the reads could be left out. */
+    /** Accumulates the bytes read, so that the JIT compiler cannot eliminate the reads. */
     @SuppressWarnings("unused")
     private long touched;
 
     /**
-     * Adds the cache lines of these bytes, as far as they are in the segment. Places of one segment
-     * that are added one after the other are read faster.
+     * Adds the cache lines of a byte range, clamped to the segment. Consecutive ranges of the same
+     * segment are read faster.
      */
     public void add(MemorySegment segment, long start, long end) {
         long first = Math.max(0, start) / CACHE_LINE_BYTES * CACHE_LINE_BYTES;
@@ -55,7 +53,7 @@ public final class TouchList {
         runEnds[runCount - 1] = count;
     }
 
-    /** Compares objects: another one for the same memory only begins a new run. */
+    /** Compares by identity: another object for the same memory merely starts a new group. */
     @SuppressWarnings({"MemorySegmentReferenceEquality", "ReferenceEquality"})
     private boolean isLastSegment(MemorySegment segment) {
         return runSegments[runCount - 1] == segment;
@@ -70,8 +68,8 @@ public final class TouchList {
     }
 
     /**
-     * Reads all places and forgets them. One byte of each comes first: then the addresses of all
-     * pages are known, which takes as long as the memory itself.
+     * Reads all ranges and clears the list. The first byte of each range is read first, to overlap
+     * the TLB misses, which cost as much as the cache misses.
      */
     public void touch() {
         try {
@@ -81,12 +79,12 @@ public final class TouchList {
         }
     }
 
-    /** Adds the sum of reads that were made elsewhere for the same purpose. */
+    /** Accumulates the result of prefetch reads made elsewhere, so that they are not eliminated. */
     void addTouched(long sum) {
         touched += sum;
     }
 
-    /** The sum of one byte of each cache line. */
+    /** Reads one byte of each cache line, and returns the sum. */
     long sum() {
         long sum = 0;
         for (int r = 0, i = 0; r < runCount; r++) {
@@ -110,7 +108,7 @@ public final class TouchList {
         return count == 0;
     }
 
-    /** Forgets all places, which must be done before a segment is unmapped. */
+    /** Clears the list. Must be called before any listed segment is unmapped. */
     public void clear() {
         Arrays.fill(runSegments, 0, runCount, MemorySegment.NULL);
         runCount = 0;

@@ -3,57 +3,52 @@ package io.sierra.storage.index;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Speed at which index files are written. Their bytes go to the disk that the log is synced to, and
- * clients wait for those syncs: one sync at the end of a large file would hold them up for as long
- * as all of it takes, and so would many small ones without a rest.
+ * Throttling levels for index writes. Index files share the disk with the log, whose syncs clients
+ * wait for. One large sync, or many small syncs without pauses, would stall those clients.
  *
- * <p>A rest is in proportion to the work, which leaves the same part of a slow disk, and of the
- * processors, to the log. That alone is not enough: many disks take in a burst at once and are
- * slower afterwards, for everybody. The number of bytes written in a second is therefore limited,
- * however fast that went. Beside a writer of 16 MB a second one small sync in a hundred takes more
- * than 1 ms, beside one of 64 MB a second more than 38 ms. Writing past the page cache makes it
- * worse.
+ * <p>Each pause is proportional to the preceding work, which reserves a fixed share of the disk and
+ * CPU for the log. The byte rate is also capped, because many disks absorb a burst and then slow
+ * down for all users: the 99th percentile of a small sync was 1 ms next to a 16 MB/s writer, and 38
+ * ms next to a 64 MB/s writer. Bypassing the page cache makes this worse.
  */
 public enum WritePace {
-    /** Pace when a start or a stop waits, a roll-over soon will, or far too many tables wait. */
+    /** No pauses: for startup, shutdown, an imminent segment roll, or a large merge backlog. */
     PROMPT(1 << 20, 0, Long.MAX_VALUE, 0),
 
-    /** Pace of a segment's index, or of a run that look-ups or other merges wait for. */
+    /** Moderate throttling: for segment indexes, and runs that lookups or merges wait for. */
     STEADY(256 << 10, 2, 16 << 20, 20),
 
-    /** Pace of a run that nobody waits for. */
+    /** Heavy throttling: for runs that nothing waits for. */
     LEISURELY(256 << 10, 5, 4 << 20, 100);
 
     private final int bytesPerSync;
-    private final int restFactor;
+    private final int pauseFactor;
     private final long maxBytesPerSecond;
-    private final long maxRestNanos;
+    private final long maxPauseNanos;
 
     /**
-     * A pace.
+     * Defines a throttling level.
      *
-     * @param bytesPerSync that are written between two syncs
-     * @param restFactor a rest is at least so many times as long as the work before it
-     * @param maxBytesPerSecond over work and rest
-     * @param maxRestMillis longest rest, for when a disk has stalled or work becomes urgent; more
-     *     than {@code bytesPerSync} take at {@code maxBytesPerSecond}, or that limit would not hold
+     * @param pauseFactor minimum ratio of a pause to the work before it
+     * @param maxPauseMillis caps a pause, in case the disk stalled or the work becomes urgent; must
+     *     exceed the time for {@code bytesPerSync} at {@code maxBytesPerSecond}
      */
-    WritePace(int bytesPerSync, int restFactor, long maxBytesPerSecond, long maxRestMillis) {
+    WritePace(int bytesPerSync, int pauseFactor, long maxBytesPerSecond, long maxPauseMillis) {
         this.bytesPerSync = bytesPerSync;
-        this.restFactor = restFactor;
+        this.pauseFactor = pauseFactor;
         this.maxBytesPerSecond = maxBytesPerSecond;
-        this.maxRestNanos = TimeUnit.MILLISECONDS.toNanos(maxRestMillis);
+        this.maxPauseNanos = TimeUnit.MILLISECONDS.toNanos(maxPauseMillis);
     }
 
-    /** Whether a sync is due after so many bytes, and a rest after that. */
+    /** Returns true if a sync and a pause are due after writing this many bytes. */
     boolean isSyncDue(long writtenBytes) {
         return writtenBytes >= bytesPerSync;
     }
 
-    /** Length of the rest after so many bytes were written in so long. */
-    long restNanos(long writtenBytes, long workNanos) {
+    /** Returns how long to pause after writing {@code writtenBytes} in {@code workNanos}. */
+    long pauseNanos(long writtenBytes, long workNanos) {
         long minTotalNanos = writtenBytes * TimeUnit.SECONDS.toNanos(1) / maxBytesPerSecond;
-        long restNanos = Math.max(restFactor * workNanos, minTotalNanos - workNanos);
-        return Math.clamp(restNanos, 0, maxRestNanos);
+        long pauseNanos = Math.max(pauseFactor * workNanos, minTotalNanos - workNanos);
+        return Math.clamp(pauseNanos, 0, maxPauseNanos);
     }
 }

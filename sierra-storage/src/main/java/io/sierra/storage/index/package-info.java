@@ -1,54 +1,36 @@
 /**
- * Indexes that find the frame with an event id, a version of a stream or a sequence of a partition:
- * {@link BucketIndex} does so for one bucket. Only confirmed events are in an index, and all of it
- * can be rebuilt from the frames.
- *
- * <h2>Writes</h2>
+ * Indexes that locate a frame by event id, stream version or partition sequence. Start with {@link
+ * BucketIndex}, which serves one bucket. Indexes contain only committed events, and can always be
+ * rebuilt from the frames. A <i>series</i> is a stream or a partition, whose <i>numbers</i> are its
+ * versions or sequences. A <i>run</i> is the merged index of several segments.
  *
  * <pre>
- * when                                 what                                    by
- * an append is confirmed               entries in memory                       OpenIndex, the bucket's thread
- * a Part has 40,000 events, or its     its three files, see IndexKind, and     IndexTableStore, index-seal
- *   segment has ended                    its bookmark; RecentStreamFilter
- * a segment's parts are written        the same files of the segment           Merger, index-merge
- * several tables can be merged         a run: the same files of all of them,   Merger, index-merge or index-long
- *                                        which are deleted then
- * a file is missing or bad at a start  the same file, from the frames          IndexTableRecovery, index-rebuild
- * a look-up, a merge or the scrub      the same file, from the frames          IndexReplacer, their own thread
- *   has met a bad one
- * expired events have left a segment   its files, from the frames              IndexReplacer, index-rebuild
- * half of a run is of such segments    the run, from itself and their files    Merger, index-long
+ * trigger                              output                             class, thread
+ * an append commits                    in-memory entries                  OpenIndex, bucket thread
+ * a Part is full (40,000 events) or    three index files and a bookmark   IndexTableStore, index-seal
+ *   its segment is sealed
+ * all parts of a segment are flushed   the segment's index files          IndexMerger, index-merge
+ * enough tables accumulate             a run, which replaces the tables   IndexMerger, index-merge or index-long
+ * startup finds a bad or missing file  the file, rebuilt from the frames  IndexTableRecovery, index-rebuild
+ * a read finds a corrupt file          the file, rebuilt from the frames  IndexReplacer, reading thread
+ * compaction removes expired events    the segment's index files          IndexReplacer, index-rebuild
+ * half of a run is stale               the run, rewritten                 IndexMerger, index-long
  * </pre>
  *
- * <h2>Reads</h2>
- *
  * <ul>
- *   <li>Appends and reads of clients look up through {@link BucketIndex}: first in the open
- *       indexes, then in the tables (parts, segments and runs), newest first.
- *   <li>{@code verify}, the scrub and {@code repair} read files beside a server: {@link
- *       IndexCheck}, {@link Sources}.
- *   <li>{@code stats} counts streams by {@link StreamCounts}, {@code dump} finds one by {@link
- *       SegmentStreams}.
- *   <li>{@code reindex}, and a start that has to know whether a segment was sealed, use {@link
- *       IndexFiles}.
- * </ul>
- *
- * <h2>Where to begin</h2>
- *
- * <ul>
- *   <li><b>In memory</b>: {@link OpenIndex}, which holds {@link MemoryEventIndex} and two {@link
- *       MemorySeriesIndex}. A <i>series</i> is a stream or a partition: a key with consecutive numbers.
- *   <li><b>A file</b>: docs/internals/index-format.md#index-files has its layout. {@link
- *       IndexFileHeader}, {@link BloomFilterLine}, {@link EventEntry}, {@link SeriesEntry} and {@link
- *       IndexBlock} know the offsets. {@link IndexBuilder} writes it; {@link EventIndexFile} and
- *       {@link SeriesIndexFile} read it.
- *   <li><b>A look-up</b>: {@link IndexSearcher} asks the {@link IndexTable}s of a {@link IndexSnapshot}, of
- *       which {@link RecentStreamFilter} and {@link CandidateTables} select those that may have the key.
- *   <li><b>Merging</b>: {@link MergePlan} chooses, {@link MergeLanes} says when, {@link
- *       MergingEventCursor} and {@link MergingSeriesCursor} are several indexes as one, {@link WritePace} leaves
- *       the disk to the log.
- *   <li><b>A start</b>: {@link IndexRecovery}.
- *   <li><b>Threads</b>: {@link IndexMaintenance}, shared by all buckets.
+ *   <li><b>In memory</b>: {@link OpenIndex} holds a {@link MemoryEventIndex} and two {@link
+ *       MemorySeriesIndex}.
+ *   <li><b>Files</b>: {@link IndexBuilder} writes them, and {@link EventIndexFile} and {@link
+ *       SeriesIndexFile} read them. See docs/internals/index-format.md#index-files for the layout.
+ *   <li><b>Lookups</b>: {@link IndexSearcher} searches an {@link IndexSnapshot}, newest index
+ *       first. {@link RecentStreamFilter} and {@link CandidateTables} skip the tables that cannot
+ *       contain the key.
+ *   <li><b>Merging</b>: {@link MergePlan} selects, {@link MergeLanes} schedules, and {@link
+ *       WritePace} throttles. All buckets share the threads of {@link IndexMaintenance}.
+ *   <li><b>Startup</b>: {@link IndexRecovery}.
+ *   <li><b>Tools</b>: {@code verify}, {@code repair} and the scrub use {@link IndexCheck} and
+ *       {@link Sources}; {@code stats} uses {@link StreamCounts}, {@code dump} {@link
+ *       SegmentStreams}, and {@code reindex} {@link IndexFiles}.
  * </ul>
  */
 @NullMarked

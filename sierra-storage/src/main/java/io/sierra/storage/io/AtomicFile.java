@@ -3,16 +3,16 @@ package io.sierra.storage.io;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A small file that is there as a whole or not at all, whatever happens while it is written. */
+/** Reads and atomically writes small files: after a crash, a file is complete or absent. */
 public final class AtomicFile {
-    /** Suffix of a file's name while it is written; a file that still has it later is worthless. */
+    /** Suffix of a file that is being written. A leftover file with this suffix is garbage. */
     public static final String TEMPORARY_SUFFIX = ".tmp";
 
     private AtomicFile() {}
 
     /**
-     * Writes a file in place of any that has its name, and makes it durable, name included. If that
-     * fails, the written part is deleted, as far as the disk allows it.
+     * Atomically creates or replaces a file, and syncs the file and its directory. On failure,
+     * tries to delete the temporary file.
      */
     public static void write(Device device, String path, byte[] contents) throws IOException {
         String temporaryPath = path + TEMPORARY_SUFFIX;
@@ -24,13 +24,13 @@ public final class AtomicFile {
             }
             device.rename(temporaryPath, path);
         } catch (IOException e) {
-            deleteAfter(e, device, temporaryPath);
+            deleteAfterFailure(e, device, temporaryPath);
             throw e;
         }
         device.syncDirectory(DevicePath.parent(path));
     }
 
-    private static void deleteAfter(IOException failure, Device device, String path) {
+    private static void deleteAfterFailure(IOException failure, Device device, String path) {
         try {
             device.delete(path);
         } catch (IOException e) {
@@ -38,7 +38,6 @@ public final class AtomicFile {
         }
     }
 
-    /** All bytes of a small file. */
     public static byte[] read(Device device, String path) throws IOException {
         try (DeviceFile file = device.openForReading(path)) {
             byte[] contents = new byte[Math.toIntExact(file.size())];

@@ -22,14 +22,13 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of a {@link FileDevice}. Errors name the file and the offset; the system's do not.
+ * A {@link DeviceFile} backed by a {@link FileChannel}. Adds the file name and offset to errors.
  *
- * <p>An interrupt of one thread closes a {@link FileChannel} for all. Programs read on threads that
- * they may interrupt, so a read opens the file again and goes on; whoever writes must not be
- * interrupted.
+ * <p>Interrupting one thread closes the channel for all threads. Applications may interrupt their
+ * reading threads, so a read reopens the file and retries. Writers must never be interrupted.
  */
 final class ChannelFile implements DeviceFile {
-    private static final long ERRORS_LAST_MILLIS = 2_000;
+    private static final long TRANSIENT_ERROR_WAIT_MILLIS = 2_000;
 
     private final Path path;
     private final String name;
@@ -38,8 +37,8 @@ final class ChannelFile implements DeviceFile {
     private boolean closed;
     private final int blockBytes;
 
-    /** Device and inode, which no other file gets as long as this one is open; null if unknown. */
-    private final @Nullable Object key;
+    /** Device and inode number, which identify the file while it is open; null if unknown. */
+    private final @Nullable Object inodeKey;
 
     ChannelFile(Path path, int blockBytes, OpenOption... options) throws IOException {
         this.path = path;
@@ -48,14 +47,14 @@ final class ChannelFile implements DeviceFile {
         this.options = new HashSet<>(List.of(options));
         this.options.remove(StandardOpenOption.CREATE_NEW);
         this.blockBytes = blockBytes;
-        this.key = keyOf(path);
+        this.inodeKey = keyOf(path);
     }
 
     private static @Nullable Object keyOf(Path path) {
         try {
             return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
         } catch (IOException _) {
-            return null; // readers may meet a file that is being deleted
+            return null; // the file may have just been deleted
         }
     }
 
@@ -69,11 +68,11 @@ final class ChannelFile implements DeviceFile {
         return blockBytes;
     }
 
-    private interface Read<T> {
+    private interface ChannelRead<T> {
         T from(FileChannel open) throws IOException;
     }
 
-    private <T> T read(Read<T> read) throws IOException {
+    private <T> T read(ChannelRead<T> read) throws IOException {
         boolean isInterrupted = Thread.interrupted();
         try {
             while (true) {
@@ -82,7 +81,7 @@ final class ChannelFile implements DeviceFile {
                     return read.from(open);
                 } catch (ClosedChannelException e) {
                     isInterrupted |= Thread.interrupted();
-                    openAgain(open, e);
+                    reopen(open, e);
                 }
             }
         } finally {
@@ -92,8 +91,8 @@ final class ChannelFile implements DeviceFile {
         }
     }
 
-    /** Opens the file again, unless that was done, it was closed, or its name leads elsewhere. */
-    private synchronized void openAgain(FileChannel old, ClosedChannelException cause)
+    /** Reopens a closed channel, unless the file was closed on purpose or has been replaced. */
+    private synchronized void reopen(FileChannel old, ClosedChannelException cause)
             throws IOException {
         if (channel != old) {
             return;
@@ -141,7 +140,7 @@ final class ChannelFile implements DeviceFile {
                 while (target.hasRemaining()) {
                     long offset = fileOffset + target.position() - start;
                     if (open.read(target, offset) < 0) break;
-                    // Past the cache only whole blocks can be read, so no rest beyond the end.
+                    // Direct I/O rejects the unaligned read that would follow the last block.
                     long end = fileOffset + target.position() - start;
                     if (target.hasRemaining() && end >= open.size()) break;
                 }
@@ -155,7 +154,7 @@ final class ChannelFile implements DeviceFile {
 
     @Override
     public void awaitEndOfErrors() {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ERRORS_LAST_MILLIS));
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TRANSIENT_ERROR_WAIT_MILLIS));
     }
 
     @Override
@@ -171,7 +170,7 @@ final class ChannelFile implements DeviceFile {
     public boolean isInPlace() {
         try {
             Object found = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
-            return key == null || key.equals(found);
+            return inodeKey == null || inodeKey.equals(found);
         } catch (NoSuchFileException _) {
             return false;
         } catch (IOException _) {
@@ -182,7 +181,7 @@ final class ChannelFile implements DeviceFile {
     @Override
     public MemorySegment map(long fileOffset, long lengthBytes, Arena arena) throws IOException {
         long size = size();
-        // Java would extend a writable file.
+        // FileChannel.map would extend a writable file instead of failing.
         if (lengthBytes > size - fileOffset) {
             throw new IOException(
                     name

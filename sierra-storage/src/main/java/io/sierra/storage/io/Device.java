@@ -5,35 +5,32 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The directory that a store lives in, and the only way to it.
+ * The file system abstraction through which all access to a store's directory goes. Thread-safe.
  *
- * <p>Paths are relative to that directory, with {@code /} between their parts and no {@code ..}. A
- * created, renamed or deleted name survives a power loss only after {@link #syncDirectory} of the
- * directory that holds it, and the bytes of a file only after {@link DeviceFile#sync}. All methods
- * may be called from any thread.
+ * <p>Paths are relative to that directory, separated by {@code /}, and contain no {@code ..}. A
+ * create, rename or delete survives a power loss only after {@link #syncDirectory} of the parent
+ * directory, and file contents only after {@link DeviceFile#sync}.
  */
 public interface Device extends AutoCloseable {
-    /** Largest {@link DeviceFile#blockBytes}: its multiples are right for every file. */
+    /** Upper bound of {@link DeviceFile#blockBytes}; its multiples are aligned for every file. */
     int MAX_BLOCK_BYTES = 64 << 10;
 
     /**
-     * Takes the store for this process until {@link #close}. No other method checks the lock: a
-     * writer takes it first.
+     * Locks the store for this process until {@link #close}. Other methods do not check the lock,
+     * so a writer must call this first.
      *
-     * @throws IOException if it is taken already, by another process or by this one; the message
-     *     names the process
+     * @throws IOException naming the holder, if this or another process already holds the lock
      */
     void lock() throws IOException;
 
     /**
-     * Checks the lock, if this process has taken it. Where the system lets go of it unnoticed,
-     * another process may have the store by now.
+     * Checks that this process, if it took the lock, has not silently lost it.
      *
-     * @throws IOException if so; the message says it
+     * @throws IOException if another process has locked the store since
      */
     default void requireLock() throws IOException {}
 
-    /** Number of the process that has the store, for people; empty if none has, or unknown. */
+    /** Returns the PID of the lock holder, for messages; empty if unlocked or unknown. */
     default Optional<String> lockHolder() throws IOException {
         return Optional.empty();
     }
@@ -41,58 +38,53 @@ public interface Device extends AutoCloseable {
     /** Creates an empty file; fails if the name exists or its directory does not. */
     DeviceFile create(String path) throws IOException;
 
-    /**
-     * Creates an empty file that is written past the system's cache if that is possible, in whole
-     * {@linkplain DeviceFile#blockBytes blocks}.
-     */
+    /** Creates an empty file for direct I/O if supported; see {@link DeviceFile#blockBytes}. */
     default DeviceFile createUncached(String path) throws IOException {
         return create(path);
     }
 
-    /** Opens an existing file for reading and writing. */
     DeviceFile open(String path) throws IOException;
 
     /**
      * Opens an existing file for reading.
      *
-     * @throws UnreachableException if it is a link whose target is away
+     * @throws UnreachableException if the path is a link whose target is unavailable
      */
     DeviceFile openForReading(String path) throws IOException;
 
     /**
-     * Opens an existing file for reading past the system's cache if that is possible: this reads
-     * the disk itself and evicts no cached pages. Reads are of whole {@linkplain
-     * DeviceFile#blockBytes blocks}.
+     * Opens a file for direct I/O if supported, so that reads hit the disk and evict nothing from
+     * the page cache. Reads must be aligned to {@link DeviceFile#blockBytes}.
      */
     default DeviceFile openUncachedForReading(String path) throws IOException {
         return openForReading(path);
     }
 
     /**
-     * Whether a file, a directory or a link has this name.
+     * Returns true if a file, directory or link exists at the path.
      *
-     * @throws IOException if the disk gives no answer: the name may exist
+     * @throws IOException if the disk fails, in which case the path may exist
      */
     boolean exists(String path) throws IOException;
 
-    /** Names in a directory, sorted; empty if there is no such directory. */
+    /** Returns the sorted names in a directory; empty if the directory does not exist. */
     List<String> list(String directory) throws IOException;
 
-    /** Creates a directory with its parents and makes all their names durable. */
+    /** Creates a directory and its parents, and syncs their directory entries. */
     void createDirectories(String directory) throws IOException;
 
-    /** Gives a file another name, atomically, in place of any file that has it. */
+    /** Atomically renames a file, replacing any existing file at the target. */
     void rename(String from, String to) throws IOException;
 
-    /** Deletes a file or an empty directory; no error if there is none. */
+    /** Deletes a file or an empty directory, if it exists. */
     void delete(String path) throws IOException;
 
-    /** Deletes a file like {@link #delete}, but its room may be free only a moment later. */
+    /** Deletes a file like {@link #delete}, but may free its disk space in the background. */
     default void discard(String path) throws IOException {
         delete(path);
     }
 
-    /** Target of a symbolic link, which is not looked at; empty if this name is no link. */
+    /** Returns a symbolic link's target without accessing it; empty if the path is not a link. */
     default Optional<String> linkTarget(String path) throws IOException {
         return Optional.empty();
     }
@@ -101,53 +93,48 @@ public interface Device extends AutoCloseable {
      * Creates a symbolic link; fails if the name exists. {@link #rename} and {@link #delete} act on
      * the link itself.
      *
-     * @param target a file of a device {@link #outside}, as that one {@linkplain #describe
-     *     describes} it
+     * @param target a file on an {@link #outside} device, as returned by its {@link #describe}
      */
     default void createLink(String path, String target) throws IOException {
         throw new IOException(describe(path) + ": this device does not support links");
     }
 
     /**
-     * A directory outside of the store, which is not created. It has no lock, and needs no {@link
-     * #close}.
+     * Opens an existing directory outside the store. It has no lock, and need not be closed.
      *
-     * @throws UnreachableException if it is not there
+     * @throws UnreachableException if the directory is unavailable
      */
     default Device outside(String directory) throws IOException {
         throw new UnreachableException(directory + " cannot be reached from " + describe(""));
     }
 
     /**
-     * Text that tells a directory from a copy of its files, also from one with the same path on
-     * another machine. A copy of the whole disk under the same path has the same.
+     * Returns a string that distinguishes a directory from a copy of its files, even at the same
+     * path on another machine. An image of the whole disk at the same path is not distinguished.
      *
-     * @param directory whose names never change
+     * @param directory a directory whose entries never change
      */
     default String identityOf(String directory) throws IOException {
         return describe(directory);
     }
 
-    /** Makes the names in a directory durable. The store's own directory is {@code ""}. */
+    /** Makes a directory's entries durable. The store's root directory is {@code ""}. */
     void syncDirectory(String directory) throws IOException;
 
-    /** Bytes that may still be written before the disk is full. */
+    /** Returns the free disk space that is available for writing. */
     long usableBytes() throws IOException;
 
-    /** Bytes that the disk has, used or not; 0 if that is not known. */
+    /** Returns the total size of the disk, or 0 if it is unknown. */
     default long totalBytes() throws IOException {
         return 0;
     }
 
-    /**
-     * Whether a file's room is overwritten in place. A file system that copies on write takes new
-     * room each time, so zeros that were written ahead reserve nothing.
-     */
+    /** Returns false on a copy-on-write file system, where preallocation reserves no space. */
     default boolean overwritesInPlace() {
         return true;
     }
 
-    /** Name of the file for people: messages carry it. */
+    /** Returns the full name of a path, for use in messages. */
     String describe(String path);
 
     /** Releases the lock. Open files stay open. */

@@ -6,90 +6,76 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** An open file of a {@link Device}. May be used from any thread; writers do not overlap. */
+/** An open file of a {@link Device}. Thread-safe, except that writes must not be concurrent. */
 public interface DeviceFile extends AutoCloseable {
 
-    /** Name of the file for people: messages carry it. */
+    /** Returns the full name of the file, for use in messages. */
     String name();
 
     /**
-     * Offsets, lengths and addresses of reads and writes must be multiples of this power of two. It
-     * is 1 but for files that are used past the system's cache, and never more than {@link
-     * Device#MAX_BLOCK_BYTES}.
+     * Returns the required alignment of I/O offsets, lengths and buffer addresses: 1, or for direct
+     * I/O a power of two up to {@link Device#MAX_BLOCK_BYTES}.
      */
     default int blockBytes() {
         return 1;
     }
 
-    /** Length in bytes. */
     long size() throws IOException;
 
-    /** Cuts the file, or extends it with zeros that need not occupy space yet. */
+    /** Truncates the file, or extends it with zeros, which may be sparse. */
     void setSize(long sizeBytes) throws IOException;
 
     /**
-     * Writes all that remains in {@code source} and moves its position to its limit.
+     * Writes all remaining bytes of {@code source}, advancing its position to its limit.
      *
-     * @throws IOException if not all was written; the written part is then undefined
+     * @throws IOException if the write is incomplete; the affected range is then undefined
      */
     void write(ByteBuffer source, long fileOffset) throws IOException;
 
-    /**
-     * Reads until {@code target} is full or the file ends.
-     *
-     * @return bytes read, 0 at the end of the file
-     */
+    /** Reads until {@code target} is full or the file ends; returns the number of bytes read. */
     int read(ByteBuffer target, long fileOffset) throws IOException;
 
-    /**
-     * Waits as long as errors of such a device often last, before a failed read is tried again: a
-     * path to a disk may fail over, a controller may restart.
-     */
+    /** Waits before a read is retried, to outlast a path failover or a controller restart. */
     default void awaitEndOfErrors() {}
 
     /**
-     * Makes all writes before this call durable, from whatever thread. After a failure the state of
-     * all writes since the last success is unknown, and trying again proves nothing.
+     * Makes all earlier writes of any thread durable. After a failure, the state of all writes
+     * since the last successful sync is unknown, even if a retry succeeds.
      */
     void sync() throws IOException;
 
     /**
-     * Whether its name still leads to it, or the disk does not say. If not, it was deleted,
-     * replaced or unmounted, and the next start will not find what is written to it.
+     * Returns false if the file is known to have been deleted, replaced or unmounted, so that the
+     * next startup would not find what is written to it.
      */
     default boolean isInPlace() {
         return true;
     }
 
     /**
-     * A read-only view of bytes that the file already has. It sees later writes, lives as long as
-     * {@code arena} and outlives this file's {@link #close}.
+     * Maps a range read-only. The mapping reflects later writes, and stays valid until {@code
+     * arena} is closed, even after {@link #close}.
      *
-     * @throws IOException if the file does not have these bytes
+     * @throws IOException if the range extends beyond the end of the file
      */
     MemorySegment map(long fileOffset, long lengthBytes, Arena arena) throws IOException;
 
-    /**
-     * Maps all of the file, as {@link #map}. {@link #piecesIn} says what is where if it is packed.
-     */
+    /** Maps the whole file as stored. Use {@link #piecesIn} to locate data in a packed file. */
     default MemorySegment mapAll(Arena arena) throws IOException {
         return map(0, size(), arena);
     }
 
-    /**
-     * Places of the file's pieces in what {@link #mapAll} has returned; null if the file is not
-     * {@linkplain PackedFile packed}, so that each byte is at its offset.
-     */
+    /** Returns the extent table for the result of {@link #mapAll}; null if not packed. */
     default @Nullable PackedTable piecesIn(MemorySegment mapped) {
         return null;
     }
 
-    /** Whether it is a {@link PackedFile}. */
+    /** Returns true if this is a {@link PackedFile}. */
     default boolean isPacked() {
         return false;
     }
 
-    /** The bytes as the disk has them: without the zeros if the file is packed. Closed with it. */
+    /** Returns a packed file's physical file, which is closed with it; otherwise this file. */
     default DeviceFile stored() {
         return this;
     }

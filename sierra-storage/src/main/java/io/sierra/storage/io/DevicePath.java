@@ -2,18 +2,18 @@ package io.sierra.storage.io;
 
 import java.util.List;
 
-/** Rules for the paths of a {@link Device}, so that none leads out of the store's directory. */
+/** Validates and splits {@link Device} paths, so that none escapes the store's directory. */
 final class DevicePath {
     private static final char SEPARATOR = '/';
 
     private DevicePath() {}
 
-    /** Returns the path of a file or directory; {@code ""} is the store's own directory. */
+    /** Validates and returns a path, allowing {@code ""} for the store's root directory. */
     static String checkDirectory(String path) {
         return path.isEmpty() ? path : check(path);
     }
 
-    /** Returns the path of something in the store's directory. */
+    /** Validates and returns the path of an entry below the store's root directory. */
     static String check(String path) {
         for (String part : parts(path)) {
             if (part.isEmpty() || part.equals(".") || part.equals("..")) {
@@ -28,13 +28,13 @@ final class DevicePath {
         return List.of(path.split(String.valueOf(SEPARATOR), -1));
     }
 
-    /** Directory that holds a path, {@code ""} at the top. */
+    /** Returns the parent directory of a path; {@code ""} for a top-level entry. */
     static String parent(String path) {
         int end = path.lastIndexOf(SEPARATOR);
         return end < 0 ? "" : path.substring(0, end);
     }
 
-    /** Name of a path within its {@link #parent}. */
+    /** Returns the last component of a path. */
     static String name(String path) {
         return path.substring(path.lastIndexOf(SEPARATOR) + 1);
     }

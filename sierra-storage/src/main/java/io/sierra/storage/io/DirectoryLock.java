@@ -19,68 +19,62 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One process in a directory at a time: the system's lock on the file {@value #NAME}, which also
- * ends with the process. The file stays, with the number of the last process for people to read.
+ * Restricts a directory to one process, using an OS lock on the file {@value #NAME}. The lock ends
+ * with the process; the file remains, and shows the last holder's PID.
  *
- * <p>A POSIX lock is lost as soon as its process closes <em>any</em> descriptor of the file, as a
- * copy of the directory does. Three things make up for that:
+ * <p>A process loses a POSIX lock when it closes <em>any</em> descriptor of the file, for example
+ * while copying the directory. Three measures compensate:
  *
  * <ul>
- *   <li>Within this process a lock on the directory itself decides, before the file is touched. The
- *       JVM has one table of such locks for all class loaders, and what the system makes of this
- *       one does not matter.
- *   <li>The file names the process that has the directory, and who gets the lock while that process
- *       runs is refused.
- *   <li>Where that process cannot be seen, as from another container, it finds its text replaced:
- *       see {@link #requireHeld}.
+ *   <li>Within this JVM, a lock on the directory itself is taken before the file is opened. Only
+ *       the JVM's lock table, which all class loaders share, matters for that lock.
+ *   <li>The file identifies the holder, and another process backs off while the holder is running.
+ *   <li>If the holder is invisible, as in another container, it later detects that the file's text
+ *       was replaced; see {@link #requireHeld}.
  * </ul>
  */
 final class DirectoryLock {
     static final String NAME = "LOCK";
 
-    /** Far after the text: where locks are mandatory, others can still read who has it. */
+    /** The locked byte lies far beyond the text, which stays readable under mandatory locking. */
     private static final long LOCKED_OFFSET = Long.MAX_VALUE - 1;
 
     /**
-     * Part of the text that older programs read and write, and all that is left of it at the end.
-     * They put the line break last, so their text differs even if the number is the same.
+     * Length of the PID field, which is all that older releases use and all that remains after
+     * close. They put the line break last, so their text differs from ours even for an equal PID.
      */
     private static final int PID_BYTES = 20;
 
-    /** The text has a fixed length, so that it needs no new block when the disk is full. */
+    /** The text has a fixed length, so that rewriting it needs no new block on a full disk. */
     private static final int TEXT_BYTES = 200;
 
     private static final long PID = ProcessHandle.current().pid();
 
     private final Path directory;
-    private final Closeable lockedHere;
+    private final Closeable jvmLock;
 
-    /** No channel: an interrupt would close that, and so end the lock. */
+    /** Not a FileChannel, because an interrupt would close the channel and release the lock. */
     private final RandomAccessFile file;
 
-    /** What the file says until another process takes the directory. */
+    /** The contents of the lock file, which change only if another process takes the lock. */
     private final String text;
 
-    private DirectoryLock(Path directory, Closeable lockedHere, RandomAccessFile file)
+    private DirectoryLock(Path directory, Closeable jvmLock, RandomAccessFile file)
             throws IOException {
         this.directory = directory;
-        this.lockedHere = lockedHere;
+        this.jvmLock = jvmLock;
         this.file = file;
         this.text = read(file);
     }
 
-    /**
-     * Takes a directory, given by its real path.
-     *
-     * @throws IOException if it is taken
-     */
-    static DirectoryLock take(Path directory) throws IOException {
+    /** Locks a directory, given by its real path; throws if the directory is already locked. */
+    static DirectoryLock acquire(Path directory) throws IOException {
         try {
-            Closeable lockedHere = lockHere(directory);
+            Closeable jvmLock = lockInJvm(directory);
             try {
-                return take(directory, lockedHere);
+                return acquire(directory, jvmLock);
             } catch (IOException | RuntimeException | Error e) {
-                lockedHere.close();
+                jvmLock.close();
                 throw e;
             }
         } catch (OverlappingFileLockException e) {
@@ -89,16 +83,16 @@ final class DirectoryLock {
         }
     }
 
-    private static DirectoryLock take(Path directory, Closeable lockedHere) throws IOException {
+    private static DirectoryLock acquire(Path directory, Closeable jvmLock) throws IOException {
         RandomAccessFile file = open(directory, "rw", CREATE, READ, WRITE);
         try {
             boolean isLocked = file.getChannel().tryLock(LOCKED_OFFSET, 1, false) == null;
             String before = read(file);
-            if (isLocked || isOfRunningProcess(before, directory)) {
+            if (isLocked || isHeldByRunningProcess(before, directory)) {
                 throw new IOException(directory + " is in use by process " + pidIn(before));
             }
             write(file, directory);
-            return new DirectoryLock(directory, lockedHere, file);
+            return new DirectoryLock(directory, jvmLock, file);
         } catch (IOException | RuntimeException | Error e) {
             file.close();
             throw e;
@@ -106,15 +100,15 @@ final class DirectoryLock {
     }
 
     /**
-     * The number of the process that has taken a directory, given by its real path; empty if none
-     * has. Another process that takes it in this very moment may be refused.
+     * Returns the PID of the process that has locked a directory (a real path), or empty. The probe
+     * may briefly make another process's attempt to lock fail.
      */
     static Optional<String> holder(Path directory) throws IOException {
-        try (Closeable _ = lockHere(directory);
+        try (Closeable _ = lockInJvm(directory);
                 RandomAccessFile file = open(directory, "r", READ)) {
             boolean isLocked = file.getChannel().tryLock(LOCKED_OFFSET, 1, true) == null;
             String text = read(file);
-            return isLocked || isOfRunningProcess(text, directory)
+            return isLocked || isHeldByRunningProcess(text, directory)
                     ? Optional.of(pidIn(text))
                     : Optional.empty();
         } catch (OverlappingFileLockException _) {
@@ -125,13 +119,13 @@ final class DirectoryLock {
     }
 
     /**
-     * Locks the directory itself, until this is closed.
+     * Locks the directory itself within this JVM, until the result is closed.
      *
-     * @throws OverlappingFileLockException if this process has done so already
+     * @throws OverlappingFileLockException if this JVM already holds the lock
      */
-    private static Closeable lockHere(Path directory) throws IOException {
+    private static Closeable lockInJvm(Path directory) throws IOException {
         if (!FileDevice.DIRECTORIES_CAN_BE_FORCED) {
-            return () -> {}; // nor opened; there the lock on the file lasts, and is enough
+            return () -> {}; // Windows: the lock on the file is sufficient
         }
         FileChannel channel = FileChannel.open(directory, READ);
         try {
@@ -140,7 +134,7 @@ final class DirectoryLock {
             channel.close();
             throw e;
         } catch (IOException _) {
-            // A file system that refuses this must not keep a store from opening.
+            // A file system that cannot lock directories must not prevent opening the store.
         }
         return channel;
     }
@@ -148,7 +142,7 @@ final class DirectoryLock {
     private static RandomAccessFile open(Path directory, String mode, OpenOption... options)
             throws IOException {
         Path path = directory.resolve(NAME);
-        FileChannel.open(path, options).close(); // its exceptions tell more than those that follow
+        FileChannel.open(path, options).close(); // for its more specific exceptions
         return new RandomAccessFile(path.toFile(), mode);
     }
 
@@ -162,14 +156,14 @@ final class DirectoryLock {
     }
 
     private static void write(RandomAccessFile file, Path directory) throws IOException {
-        // Written by hand: a start would wait for the numbers of the user's language to be loaded.
+        // Avoids String.format, whose locale data would slow down startup.
         String pid = padded(PID + "\n", PID_BYTES);
-        String text = pid + nameOf(PID, directory) + " " + UUID.randomUUID();
+        String text = pid + ownerToken(PID, directory) + " " + UUID.randomUUID();
         file.seek(0);
         try {
             file.write((padded(text, TEXT_BYTES - 1) + "\n").getBytes(ISO_8859_1));
         } catch (IOException _) {
-            // A full disk must not keep a store from opening, and the lock itself is held.
+            // A full disk must not prevent opening the store; the lock is held regardless.
         }
     }
 
@@ -182,11 +176,11 @@ final class DirectoryLock {
         return pid.isEmpty() ? "unknown" : pid;
     }
 
-    /** Whether the text is that of another process, which still runs. */
-    private static boolean isOfRunningProcess(String text, Path directory) throws IOException {
+    /** Returns true if the lock file's text identifies another process that is still running. */
+    private static boolean isHeldByRunningProcess(String text, Path directory) throws IOException {
         try {
             long pid = Long.parseLong(pidIn(text));
-            String name = nameOf(pid, directory);
+            String name = ownerToken(pid, directory);
             return pid != PID && !name.isEmpty() && text.startsWith(name, PID_BYTES);
         } catch (NumberFormatException _) {
             return false;
@@ -194,21 +188,17 @@ final class DirectoryLock {
     }
 
     /**
-     * Names a running process, and the file: a copy of it does not tell who has the copy. Empty if
-     * one of them cannot be told from others.
+     * Returns a token for a running process and this lock file's inode, so that a copied lock file
+     * does not match. Returns an empty string if either cannot be identified.
      */
-    private static String nameOf(long pid, Path directory) throws IOException {
+    private static String ownerToken(long pid, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
-        String life = ProcessIdentity.of(pid);
-        return key == null || life.isEmpty() ? "" : key + " " + life;
+        String identity = ProcessIdentity.of(pid);
+        return key == null || identity.isEmpty() ? "" : key + " " + identity;
     }
 
-    /**
-     * Fails if another process has taken the directory since. Any thread.
-     *
-     * @throws IOException also if that cannot be told
-     */
+    /** Throws if another process has taken the lock, or the file cannot be read. Thread-safe. */
     void requireHeld() throws IOException {
         String found = read(file);
         if (!found.equals(text)) {
@@ -222,20 +212,20 @@ final class DirectoryLock {
     }
 
     void close() throws IOException {
-        try (lockedHere;
+        try (jvmLock;
                 file) {
-            cutText();
+            clearOwnerToken();
         }
     }
 
-    /** Leaves the number for people: this process may run on without the directory. */
-    private void cutText() {
+    /** Truncates the text to the PID, so that this still running process blocks nobody. */
+    private void clearOwnerToken() {
         try {
             if (read(file).equals(text)) {
                 file.setLength(PID_BYTES);
             }
         } catch (IOException _) {
-            // Others are refused until this process ends.
+            // Other processes then stay locked out until this process exits.
         }
     }
 }

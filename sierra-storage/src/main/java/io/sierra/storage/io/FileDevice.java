@@ -27,18 +27,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory of the file system.
+ * A {@link Device} backed by a directory of the local file system.
  *
- * <p>A thread that is interrupted while it writes closes the file for everybody, as {@link
- * FileChannel} does: only threads of the store write, which nobody interrupts.
+ * <p>Interrupting a writing thread closes the {@link FileChannel} for all threads. Only the store's
+ * own threads write, and they are never interrupted.
  */
 public final class FileDevice implements Device {
     private static final long LARGE_FILE_BYTES = 16 << 20;
 
-    /** Windows has no way to force a directory, and writes names through. */
+    /** False on Windows, which cannot sync a directory but writes its entries through. */
     static final boolean DIRECTORIES_CAN_BE_FORCED = File.separatorChar == '/';
 
-    private static final Set<String> COPYING_ON_WRITE = Set.of("bcachefs", "btrfs", "zfs");
+    private static final Set<String> COPY_ON_WRITE_TYPES = Set.of("bcachefs", "btrfs", "zfs");
 
     private static final OpenOption[] UNCACHED_WRITE = uncached(WRITE);
     private static final OpenOption[] UNCACHED_READ = uncached(READ);
@@ -49,9 +49,9 @@ public final class FileDevice implements Device {
     private final BlockSize blockSize;
     @Published private volatile @Nullable DirectoryLock lock;
 
-    /** Tells the size of blocks for reads and writes past the cache of a file system. */
+    /** Looks up the alignment that direct I/O requires. */
     interface BlockSize {
-        /** Bytes of a block of the file system that a file is on. */
+        /** Returns the block size of the file system that holds a file. */
         long of(Path file) throws IOException;
     }
 
@@ -62,18 +62,18 @@ public final class FileDevice implements Device {
         this.overwritesInPlace = overwritesInPlace(directory);
     }
 
-    /** True for nearly all file systems, and so also for an unknown one. */
+    /** Returns false only for file systems that are known to be copy-on-write. */
     private static boolean overwritesInPlace(Path directory) {
         try {
-            return !COPYING_ON_WRITE.contains(Files.getFileStore(directory).type());
+            return !COPY_ON_WRITE_TYPES.contains(Files.getFileStore(directory).type());
         } catch (IOException _) {
-            return true; // in a plain chroot the JDK does not find out what is mounted
+            return true; // in a plain chroot, the JDK cannot determine the mount
         }
     }
 
-    /** Opens a directory, which is created with its parents if there is none. Takes no lock. */
+    /** Opens a directory, creating it and its parents if necessary. Does not lock it. */
     public static FileDevice open(Path directory) throws IOException {
-        // For each file: a bucket may have been moved to another disk, with a link in its place.
+        // Look up per file, because a bucket may be a link to another disk.
         return open(directory, file -> Files.getFileStore(file).getBlockSize());
     }
 
@@ -84,7 +84,7 @@ public final class FileDevice implements Device {
 
     @Override
     public synchronized void lock() throws IOException {
-        DirectoryLock taken = DirectoryLock.take(directory);
+        DirectoryLock taken = DirectoryLock.acquire(directory);
         if (lock != null) throw new IllegalStateException("two locks on " + directory);
         lock = taken;
     }
@@ -123,17 +123,14 @@ public final class FileDevice implements Device {
         return file;
     }
 
-    /**
-     * Null if the file system cannot do that, or only in blocks that are too large: then a read of
-     * a few bytes would have to fetch a lot more.
-     */
+    /** Opens a file for direct I/O; returns null if that is unsupported or needs huge blocks. */
     private @Nullable DeviceFile openUncached(String path, OpenOption... options) {
         try {
             long bytes = blockSize.of(resolve(path));
-            boolean isUsable = bytes > 0 && bytes <= MAX_BLOCK_BYTES; // a FUSE mount may say 0
+            boolean isUsable = bytes > 0 && bytes <= MAX_BLOCK_BYTES; // a FUSE mount may report 0
             return isUsable ? openChannel(path, (int) bytes, options) : null;
         } catch (UnsupportedOperationException | IOException _) {
-            return null; // any other cause shows when it is tried without this option
+            return null; // the buffered fallback reports any other error
         }
     }
 
@@ -160,7 +157,7 @@ public final class FileDevice implements Device {
             SymlinkChecker.requireTarget(file);
             throw new NoSuchFileException(file.toString(), null, "no such file");
         } catch (FileSystemException e) {
-            SymlinkChecker.requireTarget(file); // a mount whose server is gone gives other errors
+            SymlinkChecker.requireTarget(file); // a dead network mount fails with other errors
             throw e;
         }
     }
@@ -168,7 +165,7 @@ public final class FileDevice implements Device {
     @Override
     public boolean exists(String path) throws IOException {
         try {
-            // Files.exists also says no if the disk fails.
+            // Not Files.exists, which also returns false on an I/O error.
             Files.readAttributes(
                     resolveDirectory(path), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
             return true;
@@ -198,7 +195,7 @@ public final class FileDevice implements Device {
             Path parent = current;
             current = parent.resolve(part);
             Files.createDirectories(current);
-            // Forced even if it existed: its creator may have died before that.
+            // Sync even if the directory existed, because its creator may have crashed first.
             force(parent);
         }
     }
@@ -213,7 +210,7 @@ public final class FileDevice implements Device {
         Files.deleteIfExists(resolve(path));
     }
 
-    /** Freeing takes half a second for a gigabyte, and is left to whoever closes the file last. */
+    /** Frees a large file on a background thread, because that takes about 0.5 s per gigabyte. */
     @Override
     public void discard(String path) throws IOException {
         if (resolve(path).toFile().length() < LARGE_FILE_BYTES) {
@@ -224,15 +221,15 @@ public final class FileDevice implements Device {
         try {
             delete(path);
         } finally {
-            Thread.ofPlatform().daemon().name("sierra-discard").start(() -> closeUnread(file));
+            Thread.ofPlatform().daemon().name("sierra-discard").start(() -> closeQuietly(file));
         }
     }
 
-    private static void closeUnread(DeviceFile file) {
+    private static void closeQuietly(DeviceFile file) {
         try {
             file.close();
         } catch (IOException _) {
-            // nothing was written
+            // nothing was written, so nothing is lost
         }
     }
 
@@ -245,7 +242,7 @@ public final class FileDevice implements Device {
                     ? Optional.of(link.resolveSibling(Files.readSymbolicLink(link)).toString())
                     : Optional.empty();
         } catch (NoSuchFileException | NotLinkException _) {
-            return Optional.empty(); // the second if it was replaced just now
+            return Optional.empty(); // NotLinkException: the link was just replaced
         }
     }
 
@@ -254,7 +251,7 @@ public final class FileDevice implements Device {
         Files.createSymbolicLink(resolve(path), Path.of(target));
     }
 
-    /** Keeps the name as it is given: links lead through it, wherever it leads later. */
+    /** Does not resolve the path, so that links through it stay valid if it is redirected. */
     @Override
     public Device outside(String other) throws IOException {
         Path path = Path.of(other).toAbsolutePath();
@@ -270,7 +267,7 @@ public final class FileDevice implements Device {
         return new FileDevice(path, blockSize);
     }
 
-    /** Leaves the number of the disk out: a restart of the machine may change it. */
+    /** Omits the device number, which may change when the machine reboots. */
     @Override
     public String identityOf(String path) throws IOException {
         Path found = resolveDirectory(path);
@@ -297,7 +294,7 @@ public final class FileDevice implements Device {
         return disk().getTotalSpace();
     }
 
-    /** The disk, to ask for its room. The JDK says 0 if it cannot tell: that is no full disk. */
+    /** Returns a handle for space queries; throws if the JDK reports 0, which means unknown. */
     private File disk() throws IOException {
         File disk = directory.toFile();
         if (disk.getTotalSpace() == 0) {
@@ -311,7 +308,6 @@ public final class FileDevice implements Device {
         return overwritesInPlace;
     }
 
-    /** The absolute path. */
     @Override
     public String describe(String path) {
         return path.isEmpty() ? directoryText : directoryText + File.separator + path;
@@ -331,7 +327,7 @@ public final class FileDevice implements Device {
         return directory.resolve(DevicePath.checkDirectory(path));
     }
 
-    /** The JDK has the option in a module that not every runtime brings. */
+    /** Adds the DIRECT option by reflection, because not every runtime includes its module. */
     private static OpenOption[] uncached(OpenOption access) {
         try {
             Class<?> options = Class.forName("com.sun.nio.file.ExtendedOpenOption");
@@ -341,7 +337,7 @@ public final class FileDevice implements Device {
                 }
             }
         } catch (ClassNotFoundException _) {
-            // then without it
+            // fall back to buffered I/O
         }
         return new OpenOption[] {access};
     }
@@ -356,7 +352,7 @@ public final class FileDevice implements Device {
 
     private static void force(Path directory) throws IOException {
         if (!DIRECTORIES_CAN_BE_FORCED) return;
-        // A program's own thread creates the directory, and no interrupt closes such a channel.
+        // May run on an application thread; this kind of channel is not closed by an interrupt.
         try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, READ)) {
             channel.force(true);
         }

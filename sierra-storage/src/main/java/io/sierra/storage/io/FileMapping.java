@@ -9,20 +9,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One mapped file of a {@link MappingCache}. It starts with two references, that of the cache and
- * that of the thread that loads it; without any it ends for good.
+ * A reference-counted file mapping in a {@link MappingCache}. It starts with two references, for
+ * the cache and the loading thread, and cannot be revived once the count reaches zero.
  */
 final class FileMapping extends RefCounted {
     private final String path;
     private final Arena arena = Arena.ofShared();
     @Published private volatile @Nullable MemorySegment segment;
 
-    /** Written before {@link #segment}. */
+    /** Published by the later write to {@link #segment}. */
     private @Nullable PackedTable pieces;
 
     @Published private volatile @Nullable SlowPages slowPages;
 
-    @Published private volatile boolean forgotten;
+    @Published private volatile boolean evicted;
     @Published private volatile boolean outdated;
     @Published private volatile long lastUse;
 
@@ -36,10 +36,8 @@ final class FileMapping extends RefCounted {
     }
 
     /**
-     * Maps the whole file and closes it again, since a mapping needs no descriptor. Others wait at
-     * the monitor, which they get whatever befalls this thread, and then try by themselves.
-     *
-     * @return false if another thread has done it
+     * Maps the whole file and closes its descriptor; returns false if it is already mapped. If
+     * loading fails, each thread that waits on the monitor makes its own attempt.
      */
     synchronized boolean load(Device device) throws IOException {
         if (segment != null) {
@@ -54,17 +52,17 @@ final class FileMapping extends RefCounted {
         return true;
     }
 
-    /** The mapped bytes. To be asked after {@link #load}. */
+    /** Returns the mapped bytes. Valid after {@link #load}. */
     MemorySegment bytes() {
         return Objects.requireNonNull(segment);
     }
 
-    /** Places of the pieces if the file is packed. To be asked after {@link #load}. */
+    /** Returns the extent table if the file is packed, or null. Valid after {@link #load}. */
     @Nullable PackedTable pieces() {
         return pieces;
     }
 
-    /** Its pages, for a file on slow storage. To be asked after {@link #load}; may wait. */
+    /** Returns the page loader for a file on slow storage. Valid after {@link #load}; may block. */
     SlowPages slowPages() {
         SlowPages known = slowPages;
         if (known == null || known.isStale()) {
@@ -77,12 +75,12 @@ final class FileMapping extends RefCounted {
         return known;
     }
 
-    /** Gives a reference back; true if it was the last one. */
+    /** Releases a reference; returns true if it was the last. */
     boolean release() {
         return releaseReference();
     }
 
-    /** Unmaps the file. Only for the thread that gave back the last reference. */
+    /** Unmaps the file. Only the thread that released the last reference may call this. */
     void unmap() {
         arena.close();
     }
@@ -91,26 +89,26 @@ final class FileMapping extends RefCounted {
         return segment != null;
     }
 
-    /** Length of what is mapped, 0 if nothing is. */
+    /** Returns the mapped length, or 0 if the file is not mapped yet. */
     long lengthBytes() {
         MemorySegment loaded = segment;
         return loaded == null ? 0 : loaded.byteSize();
     }
 
     /**
-     * Marks it as given up by the cache: later users get another one. To be called before it leaves
-     * the cache's map, or a user who misses it there could go on with it from elsewhere.
+     * Marks this mapping as evicted. Must be called before removal from the cache's map, or a
+     * reader with a direct reference could keep using the mapping after others have replaced it.
      */
-    void forget() {
-        forgotten = true;
+    void markEvicted() {
+        evicted = true;
     }
 
-    boolean isForgotten() {
-        return forgotten;
+    boolean isEvicted() {
+        return evicted;
     }
 
-    /** Marks it as that of a file that has changed since, or been replaced. */
-    void outdate() {
+    /** Records that the file has been changed or replaced since it was mapped. */
+    void markOutdated() {
         outdated = true;
     }
 
@@ -118,19 +116,18 @@ final class FileMapping extends RefCounted {
         return outdated;
     }
 
-    /** Whether only the cache holds it. */
+    /** Returns true if the cache holds the only reference. */
     boolean isIdle() {
         return references() == 1;
     }
 
-    /** Notes a use; further uses before the clock moves on write nothing. */
+    /** Records a use for LRU eviction, avoiding the write if the clock has not advanced. */
     void usedAt(long clock) {
         if (lastUse != clock) {
             lastUse = clock;
         }
     }
 
-    /** The cache's clock at the last use. */
     long lastUse() {
         return lastUse;
     }

@@ -10,32 +10,28 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sliding part of a file in memory. The file is read, not mapped: an unreadable sector is an
- * answer here, and hard to survive in a mapping, see {@link MappedPages}.
+ * A sliding in-memory window over a file. It reads the file instead of mapping it, because an
+ * unreadable sector is hard to survive in a mapping; see {@link MappedPages}.
  */
 public final class FileWindow implements AutoCloseable {
-    /**
-     * Reads begin and end at multiples of this, or of {@link DeviceFile#blockBytes} if that is
-     * more; unreadable bytes are left out in such pieces.
-     */
+    /** Minimum alignment of reads, and the granularity at which unreadable bytes are skipped. */
     public static final int BLOCK_BYTES = 4_096;
 
-    /** Length of a read if nothing else is said. */
+    /** Default length of one read. */
     public static final int CHUNK_BYTES = 1 << 20;
 
-    /** Stands for unreadable bytes; neither zeros, which are an end, nor a frame. */
+    /** Fills unreadable blocks. Not zero, because zeros would look like the end of the log. */
     private static final byte UNREADABLE = (byte) 0xEE;
 
-    /** Unreadable bytes from {@code start} to {@code end}, exclusive. */
-    private record Unreadable(long start, long end, String problem) {}
+    private record UnreadableRange(long start, long end, String problem) {}
 
     private final DeviceFile file;
     private final LongConsumer bytesRead;
     private final int chunkBytes;
     private final int blockBytes;
-    private final List<Unreadable> unreadable = new ArrayList<>();
+    private final List<UnreadableRange> unreadable = new ArrayList<>();
 
-    /** Null before the first read: closing one stops all threads for a moment. */
+    /** Created on first read, because closing a shared arena briefly pauses all threads. */
     private @Nullable Arena arena;
 
     private MemorySegment memory = MemorySegment.NULL;
@@ -43,20 +39,20 @@ public final class FileWindow implements AutoCloseable {
     private long start;
     private int generation;
 
-    /** Whether a read that had failed was tried again after a while. */
+    /** True once a failed read has been retried after a delay. */
     private boolean hasWaited;
 
-    /** A window on a file, which is closed with it. */
+    /** Creates a window that owns and closes a file. */
     public FileWindow(DeviceFile file) {
         this(file, _ -> {}, CHUNK_BYTES);
     }
 
     /**
-     * The same with reads of another length.
+     * Creates a window with a custom read size.
      *
-     * @param bytesRead is told how much was read after each read, and may wait
-     * @param chunkBytes least length of a read, unless the file ends before; a multiple of the
-     *     file's blocks
+     * @param bytesRead receives the byte count of each read, and may block to throttle reading
+     * @param chunkBytes minimum read length except at the end of the file; a multiple of the block
+     *     size
      */
     public FileWindow(DeviceFile file, LongConsumer bytesRead, int chunkBytes) {
         this.file = file;
@@ -65,32 +61,31 @@ public final class FileWindow implements AutoCloseable {
         this.blockBytes = Math.max(BLOCK_BYTES, file.blockBytes());
     }
 
-    /** Bytes that are in memory. */
+    /** Returns the bytes that are currently in the window. */
     public MemorySegment bytes() {
         return bytes;
     }
 
-    /** Number that changes with the segment or the contents of {@link #bytes}. */
+    /** Returns a counter that changes whenever {@link #bytes} is replaced or refilled. */
     public int generation() {
         return generation;
     }
 
-    /** File offset of the first of these bytes; a multiple of 8. */
+    /** Returns the file offset of the window's first byte, a multiple of 8. */
     public long start() {
         return start;
     }
 
-    /** Exclusive end of the bytes in memory. */
     private long end() {
         return start + bytes.byteSize();
     }
 
-    /** Length of the file by now. */
+    /** Returns the current length of the file. */
     public long fileLengthBytes() throws IOException {
         return file.size();
     }
 
-    /** Brings a part of the file into memory; false if the file does not have all of it. */
+    /** Loads a range into the window; returns false if the file ends before the range does. */
     public boolean cover(long fileOffset, long lengthBytes) throws IOException {
         if (fileOffset < start || fileOffset + lengthBytes > end()) {
             long fileEnd = file.size();
@@ -99,10 +94,7 @@ public final class FileWindow implements AutoCloseable {
         return fileOffset + lengthBytes <= end();
     }
 
-    /**
-     * Forgets the bytes in memory: the next look is at the file as it is then. Unreadable bytes
-     * stay noted, even if a later read succeeds.
-     */
+    /** Discards the buffered bytes, so that the next access rereads. Unreadable ranges are kept. */
     public void forget() {
         setLength(0);
     }
@@ -112,9 +104,9 @@ public final class FileWindow implements AutoCloseable {
         generation++;
     }
 
-    /** Reason why some of this part of the file could not be read; null if all could. */
+    /** Returns the read error recorded for any block in [from, to), or null if there is none. */
     public @Nullable String problemIn(long from, long to) {
-        for (Unreadable part : unreadable) {
+        for (UnreadableRange part : unreadable) {
             if (part.start() < to && from < part.end()) {
                 return part.problem();
             }
@@ -124,9 +116,10 @@ public final class FileWindow implements AutoCloseable {
 
     private void load(long fileOffset, long lengthBytes, long fileEnd) throws IOException {
         long first = fileOffset & -blockBytes;
-        int least =
+        int minLength =
                 Math.toIntExact(Math.max(blockBytes, endOfBlock(fileOffset + lengthBytes) - first));
-        int length = Math.clamp(endOfBlock(fileEnd) - first, least, Math.max(chunkBytes, least));
+        int length =
+                Math.clamp(endOfBlock(fileEnd) - first, minLength, Math.max(chunkBytes, minLength));
         grow(length);
         start = first;
         setLength(0);
@@ -138,7 +131,7 @@ public final class FileWindow implements AutoCloseable {
         return Math.ceilDiv(fileOffset, blockBytes) * (long) blockBytes;
     }
 
-    /** Doubles the memory at least, as the file may be growing. */
+    /** Grows the buffer geometrically up to the chunk size, because the file may be growing. */
     private void grow(int length) {
         if (memory.byteSize() < length) {
             long lengthBytes = Math.max(length, Math.min(chunkBytes, 2 * memory.byteSize()));
@@ -155,16 +148,13 @@ public final class FileWindow implements AutoCloseable {
         try {
             return file.read(memory.asSlice(0, length).asByteBuffer(), from);
         } catch (UnreachableException e) {
-            throw e; // no sector is bad
+            throw e; // not a bad sector
         } catch (IOException _) {
             return readBlocks(from, length);
         }
     }
 
-    /**
-     * Reads block by block, as some are unreadable. Known ones are not tried again: a disk may take
-     * many seconds to give up.
-     */
+    /** Reads block by block, skipping known bad blocks, on which a disk may stall for seconds. */
     private int readBlocks(long from, int maxLength) throws IOException {
         int length = Math.clamp(file.size() - from, 0, maxLength);
         for (int at = 0; at < length; at += blockBytes) {
@@ -174,7 +164,7 @@ public final class FileWindow implements AutoCloseable {
             }
             ByteBuffer block = memory.asSlice(at, blockBytes).asByteBuffer();
             try {
-                int count = readPatiently(block, from + at);
+                int count = readWithRetry(block, from + at);
                 if (count < blockBytes) {
                     return at + count;
                 }
@@ -182,14 +172,14 @@ public final class FileWindow implements AutoCloseable {
                 throw e;
             } catch (IOException e) {
                 memory.asSlice(at, blockBytes).fill(UNREADABLE);
-                note(from + at, String.valueOf(e.getMessage()));
+                recordUnreadable(from + at, String.valueOf(e.getMessage()));
             }
         }
         return length;
     }
 
-    /** Tries again, but waits only once: an error may pass, yet a bad disk has many bad blocks. */
-    private int readPatiently(ByteBuffer block, long offset) throws IOException {
+    /** Reads a block. Only the window's first failure is retried, as a bad disk has many. */
+    private int readWithRetry(ByteBuffer block, long offset) throws IOException {
         try {
             return file.read(block, offset);
         } catch (IOException e) {
@@ -202,13 +192,13 @@ public final class FileWindow implements AutoCloseable {
         }
     }
 
-    private void note(long offset, String problem) {
+    private void recordUnreadable(long offset, String problem) {
         long end = offset + blockBytes;
         if (!unreadable.isEmpty() && unreadable.getLast().end() == offset) {
-            Unreadable before = unreadable.removeLast();
-            unreadable.add(new Unreadable(before.start(), end, before.problem()));
+            UnreadableRange before = unreadable.removeLast();
+            unreadable.add(new UnreadableRange(before.start(), end, before.problem()));
         } else {
-            unreadable.add(new Unreadable(offset, end, problem));
+            unreadable.add(new UnreadableRange(offset, end, problem));
         }
     }
 

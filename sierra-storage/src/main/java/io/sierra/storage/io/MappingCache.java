@@ -14,16 +14,15 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whole files mapped for reading and shared by all that read them, so that address space and page
- * tables stay bounded however many files a store has.
+ * An LRU cache of shared, read-only file mappings, which bounds address space and page tables
+ * regardless of the number of files. Thread-safe.
  *
- * <p>A mapping counts its references: one for being in the cache and one per lease. The thread that
- * takes it out of the map releases the cache's reference, and the thread that releases the last one
- * unmaps it at once. A leased mapping is never unmapped, and the only lock is a short one to choose
- * what to evict. All methods may be called from any thread.
+ * <p>A mapping has one reference for the cache and one per lease, and is unmapped as soon as the
+ * last is released. A leased mapping is therefore never unmapped. The only lock is held briefly, to
+ * choose an eviction victim.
  */
 public final class MappingCache implements AutoCloseable {
-    /** Number of searches through all mappings while all of them are replaced once. */
+    /** Number of full scans for eviction candidates while the whole cache is replaced once. */
     private static final int SEARCHES_PER_TURNOVER = 16;
 
     private final Device device;
@@ -32,14 +31,14 @@ public final class MappingCache implements AutoCloseable {
 
     private final Object eviction = new Object();
 
-    /** Mappings that were not used for longest, oldest first; under the lock. */
-    private final Deque<Candidate> candidates = new ArrayDeque<>();
+    /** Eviction candidates, least recently used first. Guarded by {@link #eviction}. */
+    private final Deque<EvictionCandidate> candidates = new ArrayDeque<>();
 
     @Published private volatile boolean closed;
 
     /**
-     * Number of loads: the clock that uses are noted by. Only a load evicts, so uses between two
-     * loads need no order, and write nothing.
+     * The number of loads, which serves as the LRU clock. Only a load evicts, so uses between two
+     * loads need no ordering and cause no writes.
      */
     private final AtomicLong loads = new AtomicLong();
 
@@ -49,12 +48,7 @@ public final class MappingCache implements AutoCloseable {
     private final LongAdder mapped = new LongAdder();
     private final LongAdder mappedBytes = new LongAdder();
 
-    /**
-     * Creates an empty cache.
-     *
-     * @param maxMappings mappings at a time, at least 1. Idle ones make room for those that are
-     *     needed; only leases that are held at one time can exceed it
-     */
+    /** Creates a cache of at most {@code maxMappings} (1 or more); only leases can exceed that. */
     public MappingCache(Device device, int maxMappings) {
         if (maxMappings < 1) throw new IllegalArgumentException("maxMappings " + maxMappings);
         this.device = device;
@@ -62,8 +56,7 @@ public final class MappingCache implements AutoCloseable {
     }
 
     /**
-     * Maps a file at its present length, or shares an existing mapping, which has the file's length
-     * of that time.
+     * Leases a mapping of a file. A cached mapping keeps the length from when it was created.
      *
      * @throws IOException if the file cannot be opened or mapped
      * @throws IllegalStateException if the cache is closed
@@ -81,12 +74,12 @@ public final class MappingCache implements AutoCloseable {
         throw new IllegalStateException("the store is closed");
     }
 
-    /** A file that is going to be mapped often. */
+    /** Returns a handle for a file that will be leased often. */
     public MappedFile file(String path) {
         return new MappedFile(path);
     }
 
-    /** A file that knows its mapping without a search. May be used from any thread. */
+    /** A thread-safe handle that remembers a file's mapping, to avoid the lookup by path. */
     public final class MappedFile {
         private final String path;
         @Published private volatile @Nullable FileMapping last;
@@ -95,11 +88,11 @@ public final class MappingCache implements AutoCloseable {
             this.path = path;
         }
 
-        /** As {@link MappingCache#acquire} of its path. */
+        /** Leases the file's mapping, like {@link MappingCache#acquire}. */
         public Lease acquire() throws IOException {
             FileMapping mapping = last;
             if (mapping != null && mapping.tryRetain()) {
-                if (!mapping.isForgotten()) return share(mapping);
+                if (!mapping.isEvicted()) return share(mapping);
                 release(mapping);
             }
             Lease lease = MappingCache.this.acquire(path);
@@ -108,32 +101,28 @@ public final class MappingCache implements AutoCloseable {
         }
     }
 
-    /**
-     * Forgets a file, so that the next {@link #acquire} maps it anew. Leases stay valid; the old
-     * mapping ends with the last of them.
-     */
+    /** Makes the next {@link #acquire} map the file again. Existing leases stay valid. */
     public void invalidate(String path) {
         FileMapping mapping = mappings.get(path);
         if (mapping != null) {
-            mapping.outdate();
+            mapping.markOutdated();
             remove(mapping);
         }
     }
 
-    /** Statistics of the cache, and its present contents. */
     public Counters counters() {
         return new Counters(
                 hits.sum(), misses.sum(), mapped.sum(), mappedBytes.sum(), evictions.sum());
     }
 
-    /** Unmaps all files that are not in use; the others end with their leases. */
+    /** Unmaps all idle files. The others are unmapped when their last lease is closed. */
     @Override
     public void close() {
         closed = true;
         mappings.values().forEach(this::remove);
     }
 
-    /** Lease of a mapping for which the caller has a reference, and which may not be loaded yet. */
+    /** Turns the caller's reference into a lease, loading the mapping if necessary. */
     private Lease share(FileMapping mapping) throws IOException {
         if (mapping.isLoaded() || !load(mapping)) {
             hits.increment();
@@ -143,8 +132,8 @@ public final class MappingCache implements AutoCloseable {
         mapped.increment();
         mappedBytes.add(mapping.lengthBytes());
         Lease lease = lease(mapping);
-        loads.incrementAndGet(); // uses from now on count as later
-        trim();
+        loads.incrementAndGet(); // advance the LRU clock
+        evictExcess();
         return lease;
     }
 
@@ -164,8 +153,8 @@ public final class MappingCache implements AutoCloseable {
         return new Lease(mapping, mapping.bytes());
     }
 
-    /** Evicts the idle mappings that were not used for longest, down to the limit. */
-    private void trim() {
+    /** Evicts the least recently used idle mappings until the cache is within its limit. */
+    private void evictExcess() {
         while (mappings.size() > limit()) {
             FileMapping victim;
             synchronized (eviction) {
@@ -173,7 +162,7 @@ public final class MappingCache implements AutoCloseable {
                 FileMapping oldest = leastRecentlyUsed();
                 if (oldest == null) return;
                 victim = oldest;
-                victim.forget();
+                victim.markEvicted();
                 if (!mappings.remove(victim.path(), victim)) continue;
             }
             evictions.increment();
@@ -181,10 +170,10 @@ public final class MappingCache implements AutoCloseable {
         }
     }
 
-    /** The idle mapping that was not used for longest, null if none is idle. */
+    /** Returns the least recently used idle mapping, or null if none is idle. */
     private @Nullable FileMapping leastRecentlyUsed() {
         for (int searches = 0; searches < 2; searches++) {
-            for (Candidate next; (next = candidates.poll()) != null; ) {
+            for (EvictionCandidate next; (next = candidates.poll()) != null; ) {
                 if (next.isStillIdle()) return next.mapping();
             }
             findCandidates();
@@ -192,21 +181,18 @@ public final class MappingCache implements AutoCloseable {
         return null;
     }
 
-    /** Searches all mappings, for so many candidates at once that this is seldom needed. */
+    /** Scans all mappings for a batch of eviction candidates, to amortize the scan. */
     private void findCandidates() {
         mappings.values().stream()
                 .filter(FileMapping::isIdle)
-                .map(mapping -> new Candidate(mapping, mapping.lastUse()))
-                .sorted(Comparator.comparingLong(Candidate::lastUse))
+                .map(mapping -> new EvictionCandidate(mapping, mapping.lastUse()))
+                .sorted(Comparator.comparingLong(EvictionCandidate::lastUse))
                 .limit(maxMappings / SEARCHES_PER_TURNOVER + 1)
                 .forEach(candidates::add);
     }
 
-    /**
-     * A mapping that may be evicted unless it was used after the clock moved on; uses between two
-     * loads count as one.
-     */
-    private record Candidate(FileMapping mapping, long lastUse) {
+    /** An eviction candidate, which is skipped if it has been used since {@code lastUse}. */
+    private record EvictionCandidate(FileMapping mapping, long lastUse) {
         boolean isStillIdle() {
             return mapping.isIdle() && mapping.lastUse() == lastUse;
         }
@@ -216,9 +202,9 @@ public final class MappingCache implements AutoCloseable {
         return closed ? 0 : maxMappings;
     }
 
-    /** Only the thread that takes a mapping out of the map gives up the cache's reference. */
+    /** Removes a mapping. Only the thread whose removal succeeds releases the cache's reference. */
     private void remove(FileMapping mapping) {
-        mapping.forget();
+        mapping.markEvicted();
         if (mappings.remove(mapping.path(), mapping)) release(mapping);
     }
 
@@ -231,63 +217,63 @@ public final class MappingCache implements AutoCloseable {
         mapping.unmap();
     }
 
-    /** The right to read a mapping. Used by one thread at a time, closed by any. */
+    /** A reference that keeps a file mapped. For one thread at a time; any thread may close it. */
     public final class Lease implements AutoCloseable {
         private final FileMapping mapping;
         private final MemorySegment segment;
-        private final AtomicBoolean returned = new AtomicBoolean();
+        private final AtomicBoolean released = new AtomicBoolean();
 
         private Lease(FileMapping mapping, MemorySegment segment) {
             this.mapping = mapping;
             this.segment = segment;
         }
 
-        /** The whole file, read-only; may not be touched after {@link #close}. */
+        /** Returns the whole file, read-only. Must not be accessed after {@link #close}. */
         public MemorySegment segment() {
-            assert !returned.get() : "lease of " + mapping.path() + " is closed";
+            assert !released.get() : "lease of " + mapping.path() + " is closed";
             return segment;
         }
 
-        /** Places of the file's pieces if it is {@linkplain PackedFile packed}, else null. */
+        /** Returns the extent table if the file is {@linkplain PackedFile packed}, or null. */
         public @Nullable PackedTable pieces() {
             return mapping.pieces();
         }
 
-        /** Its pages, to be fetched before they are read if the file is on slow storage. */
+        /** Returns the loader through which pages on slow storage must be fetched before use. */
         public SlowPages slowPages() {
             return mapping.slowPages();
         }
 
-        /** Whether the file was {@linkplain #invalidate forgotten} since, as it has changed. */
+        /** Returns true if the file has been {@linkplain #invalidate invalidated} since. */
         public boolean isOutdated() {
             return mapping.isOutdated();
         }
 
-        /** Another right to read the same mapping, which is closed by itself. */
+        /** Returns another lease on the same mapping, which must be closed separately. */
         public Lease share() {
-            if (returned.get() || !mapping.tryRetain()) {
+            if (released.get() || !mapping.tryRetain()) {
                 throw new IllegalStateException("lease of " + mapping.path() + " is closed");
             }
             return new Lease(mapping, segment);
         }
 
-        /** Gives the mapping back; a second call does nothing. */
+        /** Releases the lease. Idempotent. */
         @Override
         public void close() {
-            if (returned.getAndSet(true)) return;
+            if (released.getAndSet(true)) return;
             release(mapping);
-            trim();
+            evictExcess();
         }
     }
 
     /**
-     * Statistics of a cache, and its present contents.
+     * Cache statistics. Hits, misses and evictions are cumulative.
      *
-     * @param hits leases of a mapping that was there, since the start
-     * @param misses leases that had to map a file, failures included, since the start
-     * @param mappings files mapped now, leased ones included
-     * @param mappedBytes length of these
-     * @param evictions mappings given up because there were too many, since the start
+     * @param hits leases that found an existing mapping
+     * @param misses leases that had to map a file, including failed attempts
+     * @param mappings files currently mapped, including leased files
+     * @param mappedBytes total length of the current mappings
+     * @param evictions mappings dropped because the cache was full
      */
     public record Counters(
             long hits, long misses, long mappings, long mappedBytes, long evictions) {}

@@ -6,12 +6,11 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 
 /**
- * A sealed segment's file from which long runs of zeros are left out: erased events give their room
- * back. It reads as if they were there, so everything stays at its offset. {@link PackedTable} has
- * the format.
+ * A read-only view of a compacted segment file, which omits long runs of zeros to free the space of
+ * erased events. Reads return the zeros, so all offsets stay valid. See {@link PackedTable}.
  */
 public final class PackedFile implements DeviceFile {
-    /** Only segments are packed; no other file is looked at. */
+    /** Only segment files can be packed, so other files are not inspected. */
     private static final String SUFFIX = ".evts";
 
     private final DeviceFile file;
@@ -22,12 +21,12 @@ public final class PackedFile implements DeviceFile {
         this.table = table;
     }
 
-    /** The file with its zeros, or the given one if nothing is left out of it. */
+    /** Wraps a file if it is a packed segment file; otherwise returns it unchanged. */
     static DeviceFile of(DeviceFile file, String path) {
         return path.endsWith(SUFFIX) ? of(file) : file;
     }
 
-    /** The same for a segment under any name. */
+    /** Wraps a segment file of any name if it is packed; otherwise returns it unchanged. */
     public static DeviceFile of(DeviceFile file) {
         if (file.isPacked()) {
             return file;
@@ -56,8 +55,8 @@ public final class PackedFile implements DeviceFile {
             long end = piece < 0 ? 0 : table.startOf(piece) + lengthOf(piece);
             if (at < end) {
                 int part = (int) Math.min(length - done, end - at);
-                long place = table.placeOf(piece) + at - table.startOf(piece);
-                file.read(target.slice(start + done, part), place);
+                long physicalOffset = table.placeOf(piece) + at - table.startOf(piece);
+                file.read(target.slice(start + done, part), physicalOffset);
                 done += part;
             } else {
                 long next = piece + 1 < table.count() ? table.startOf(piece + 1) : Long.MAX_VALUE;
@@ -85,7 +84,7 @@ public final class PackedFile implements DeviceFile {
         return file;
     }
 
-    /** Maps the file as it is, without its zeros. */
+    /** Maps the physical file, without the omitted zeros. */
     @Override
     public MemorySegment mapAll(Arena arena) throws IOException {
         return file.mapAll(arena);
@@ -96,7 +95,7 @@ public final class PackedFile implements DeviceFile {
         return table.in(mapped);
     }
 
-    /** Makes a copy with the zeros. */
+    /** Returns a copy of the range with its zeros restored, instead of a mapping. */
     @Override
     public MemorySegment map(long fileOffset, long lengthBytes, Arena arena) throws IOException {
         MemorySegment copy = arena.allocate(lengthBytes);

@@ -9,9 +9,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Places of the pieces of a {@link PackedFile}, which begins with a head, goes on with the pieces
- * and the table, and ends with copies of the table and of the head: no damaged sector costs more
- * than the pieces in it. All numbers are little-endian.
+ * The extent table of a {@link PackedFile}, which maps logical offsets to the stored pieces. The
+ * file holds a head, the pieces, the table, and then copies of the table and the head, so a corrupt
+ * sector loses only the pieces in it. All numbers are little-endian.
  *
  * <pre>
  * head: offset size
@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  *           32   32 zero
  * </pre>
  *
- * <p>The table has for each piece two u32: its offset in the file with its zeros, and its offset
- * here, both divided by 8.
+ * <p>Each table entry is two u32: the piece's logical and physical offset, both divided by 8.
  */
 public final class PackedTable {
     static final int HEAD_BYTES = 64;
@@ -34,7 +33,7 @@ public final class PackedTable {
     private static final int ENTRY_BYTES = 2 * Integer.BYTES;
     private static final int MAGIC = 0x50545645;
 
-    /** First bytes of a segment's file that is not packed: EVTS. */
+    /** The magic number of an unpacked segment file: EVTS. */
     private static final int PLAIN_MAGIC = 0x53545645;
 
     private static final int CHECKSUM_OFFSET = 4;
@@ -50,10 +49,10 @@ public final class PackedTable {
     private final MemorySegment entries;
     private final int count;
 
-    /** Where the entries stand in the file: one of two copies. */
+    /** Physical offset of the copy of the table that was read. */
     private final long entriesOffset;
 
-    /** Exclusive end of the last piece. */
+    /** Physical offset at which the last piece ends, exclusive. */
     private final long piecesEnd;
 
     private final long lengthBytes;
@@ -68,8 +67,8 @@ public final class PackedTable {
     }
 
     /**
-     * Reads the table of a file; null if the file is not packed, or both copies are damaged. Waits
-     * for errors of the disk to end: a packed file that is taken for another one looks damaged.
+     * Reads a file's table; returns null if the file is not packed or both copies are corrupt.
+     * Retries after an I/O error, because a packed file that is read as unpacked looks corrupt.
      */
     static @Nullable PackedTable read(DeviceFile file) {
         try {
@@ -80,11 +79,11 @@ public final class PackedTable {
         try {
             return tryToRead(file);
         } catch (IOException _) {
-            return null; // whoever reads the rest meets the same
+            return null; // reading the frames will report the same error
         }
     }
 
-    /** Fails only if the disk can read neither of two copies. */
+    /** Reads either copy of the table; throws only if an I/O error leaves no valid copy. */
     private static @Nullable PackedTable tryToRead(DeviceFile file) throws IOException {
         ByteBuffer head = readHead(file);
         if (head == null) {
@@ -120,13 +119,13 @@ public final class PackedTable {
         try {
             ByteBuffer first = read(file, 0, HEAD_BYTES);
             if (first == null || first.getInt(0) == PLAIN_MAGIC) {
-                return null; // no more is read of it: a start opens all segments
+                return null; // read no further, since startup opens every segment
             }
             if (isHead(first)) {
                 return first;
             }
         } catch (IOException _) {
-            // then the copy
+            // fall back to the copy at the end
         }
         ByteBuffer last = read(file, Math.max(0, file.size() - HEAD_BYTES), HEAD_BYTES);
         return last != null && isHead(last) ? last : null;
@@ -138,7 +137,7 @@ public final class PackedTable {
                         == bytes.getInt(CHECKSUM_OFFSET);
     }
 
-    /** Bytes of the file; null if it does not have them. */
+    /** Reads a range of the file; returns null if the file ends before the range does. */
     private static @Nullable ByteBuffer read(DeviceFile file, long offset, int lengthBytes)
             throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(lengthBytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -152,37 +151,32 @@ public final class PackedTable {
     }
 
     /**
-     * The table as it is written, with both copies, and the head.
+     * Encodes the head and both copies of the table.
      *
-     * @param places for each piece the two numbers of its entry
-     * @param start offset of the table
-     * @param lengthBytes length of the file with its zeros
+     * @param offsets the logical and physical offset of each piece, in 8-byte units
+     * @param start physical offset of the table
+     * @param lengthBytes logical length of the file
      */
-    static Encoded encode(int[] places, long start, long lengthBytes) {
-        int tableBytes = places.length * Integer.BYTES;
+    static EncodedMetadata encode(int[] offsets, long start, long lengthBytes) {
+        int tableBytes = offsets.length * Integer.BYTES;
         ByteBuffer end =
                 ByteBuffer.allocate(2 * tableBytes + HEAD_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        end.asIntBuffer().put(places).put(places);
+        end.asIntBuffer().put(offsets).put(offsets);
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES).order(ByteOrder.LITTLE_ENDIAN);
         head.putInt(0, MAGIC)
                 .putLong(LENGTH_OFFSET, lengthBytes)
                 .putLong(TABLE_OFFSET, start)
-                .putInt(COUNT_OFFSET, places.length * Integer.BYTES / ENTRY_BYTES)
+                .putInt(COUNT_OFFSET, offsets.length * Integer.BYTES / ENTRY_BYTES)
                 .putInt(TABLE_CHECKSUM_OFFSET, checksum(end.array(), 0, tableBytes));
         head.putInt(CHECKSUM_OFFSET, checksum(head.array(), LENGTH_OFFSET, CHECKED_END));
         end.put(2 * tableBytes, head.array());
-        return new Encoded(head, end);
+        return new EncodedMetadata(head, end);
     }
 
-    /**
-     * What a file has besides its pieces.
-     *
-     * @param head its first bytes
-     * @param end all behind the pieces
-     */
-    record Encoded(ByteBuffer head, ByteBuffer end) {}
+    /** The bytes before ({@code head}) and after ({@code end}) the pieces of a packed file. */
+    record EncodedMetadata(ByteBuffer head, ByteBuffer end) {}
 
-    /** The same table in place, where it takes no memory. */
+    /** Returns this table as a view of the mapped file, which uses no heap. */
     PackedTable in(MemorySegment mapped) {
         return new PackedTable(
                 mapped.asSlice(entriesOffset, entries.byteSize()),
@@ -191,12 +185,12 @@ public final class PackedTable {
                 lengthBytes);
     }
 
-    /** Waits until a table that is {@linkplain #in in place} is in memory. */
+    /** Loads the pages of a {@linkplain #in mapped} table from slow storage. */
     void fetch(SlowPages pages) {
         pages.fetch(entries, 0, entries.byteSize());
     }
 
-    /** Length of the file with its zeros. */
+    /** Returns the logical length of the file, including the omitted zeros. */
     long lengthBytes() {
         return lengthBytes;
     }
@@ -205,7 +199,7 @@ public final class PackedTable {
         return count;
     }
 
-    /** Number of the last piece that begins at this offset or before; -1 if there is none. */
+    /** Returns the last piece that starts at or before a logical offset, or -1. */
     public int pieceAt(long fileOffset) {
         int low = 0;
         int high = count - 1;
@@ -220,17 +214,17 @@ public final class PackedTable {
         return high;
     }
 
-    /** Offset at which a piece begins in the file with its zeros. */
+    /** Returns the logical offset at which a piece starts. */
     public long startOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES);
     }
 
-    /** Offset at which a piece begins here. */
+    /** Returns the physical offset at which a piece starts. */
     public long placeOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES + Integer.BYTES);
     }
 
-    /** Exclusive end of a piece here. */
+    /** Returns the physical offset at which a piece ends, exclusive. */
     public long endOf(int piece) {
         return piece == count - 1 ? piecesEnd : placeOf(piece + 1);
     }

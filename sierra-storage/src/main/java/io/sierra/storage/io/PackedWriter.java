@@ -4,50 +4,48 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.agrona.collections.IntArrayList;
 
-/** Writes a {@link PackedFile} from front to back. For one thread. */
+/** Writes a {@link PackedFile} sequentially. Not thread-safe. */
 public final class PackedWriter {
     private final DeviceFile file;
 
-    /** Offset of each piece with the zeros, and here, both divided by 8. */
-    private final IntArrayList places = new IntArrayList();
+    /** The logical and physical offset of each piece, in 8-byte units. */
+    private final IntArrayList offsets = new IntArrayList();
 
-    private long place = PackedTable.HEAD_BYTES;
+    private long physicalEnd = PackedTable.HEAD_BYTES;
     private long end = -1;
 
-    /** Begins in an empty file. */
+    /** Creates a writer for an empty file. */
     public PackedWriter(DeviceFile file) {
         this.file = file;
     }
 
-    /**
-     * Writes bytes; everything between two calls is zero.
-     *
-     * @param fileOffset a multiple of 8, behind the last call's bytes
-     */
+    /** Writes bytes at an ascending, 8-byte-aligned logical offset. Gaps read as zeros. */
     public void write(ByteBuffer source, long fileOffset) throws IOException {
         int length = source.remaining();
         if (length == 0) {
             return;
         }
         if (fileOffset != end) {
-            place = Math.ceilDiv(place, PackedTable.UNIT_BYTES) * PackedTable.UNIT_BYTES;
-            places.addInt((int) (fileOffset / PackedTable.UNIT_BYTES));
-            places.addInt((int) (place / PackedTable.UNIT_BYTES));
+            physicalEnd =
+                    Math.ceilDiv(physicalEnd, PackedTable.UNIT_BYTES) * PackedTable.UNIT_BYTES;
+            offsets.addInt((int) (fileOffset / PackedTable.UNIT_BYTES));
+            offsets.addInt((int) (physicalEnd / PackedTable.UNIT_BYTES));
         }
-        file.write(source, place);
-        place += length;
+        file.write(source, physicalEnd);
+        physicalEnd += length;
         end = fileOffset + length;
     }
 
-    /** Number of bytes that are written. */
+    /** Returns the physical length written so far. */
     public long writtenBytes() {
-        return place;
+        return physicalEnd;
     }
 
-    /** Writes the rest; the file has to be synced then. */
+    /** Writes the table and the head, given the logical length. The caller must sync the file. */
     public void finish(long lengthBytes) throws IOException {
-        long start = Math.ceilDiv(place, PackedTable.UNIT_BYTES) * PackedTable.UNIT_BYTES;
-        PackedTable.Encoded table = PackedTable.encode(places.toIntArray(), start, lengthBytes);
+        long start = Math.ceilDiv(physicalEnd, PackedTable.UNIT_BYTES) * PackedTable.UNIT_BYTES;
+        PackedTable.EncodedMetadata table =
+                PackedTable.encode(offsets.toIntArray(), start, lengthBytes);
         file.write(table.end(), start);
         file.write(table.head(), 0);
     }

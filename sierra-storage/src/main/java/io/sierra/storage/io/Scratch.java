@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Temporary directory for indexes that a command makes of frames; made when it is needed. */
+/** A lazily created temporary directory for the indexes that offline tools build. */
 public final class Scratch implements AutoCloseable {
     private @Nullable Path directory;
     private @Nullable Device device;
 
-    /** The directory, which is created with the first call. */
+    /** Returns the directory as a device, creating it on the first call. */
     public synchronized Device device() throws IOException {
         Device created = device;
         if (created == null) {

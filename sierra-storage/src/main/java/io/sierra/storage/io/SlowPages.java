@@ -13,31 +13,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pages of a mapped file on storage that may take long, or hang. A thread that waits for a page in
- * Java code cannot be stopped, so the next collection of garbage would make all threads wait with
- * it. Here it waits in a call to the system instead.
+ * Preloads pages of a file that is mapped from slow or hanging storage. Thread-safe.
  *
- * <p>That takes Linux 5.14 and a program that allows native access; elsewhere nothing is fetched.
- * May be used from any thread.
+ * <p>A thread that blocks on a page fault in Java code cannot reach a safepoint, so the next
+ * garbage collection would stall all threads. This class blocks in {@code madvise} instead. It
+ * requires Linux 5.14 and native access, and otherwise does nothing.
  */
 public final class SlowPages {
     private static final Logger LOG = LoggerFactory.getLogger(SlowPages.class);
     private static final int MADV_POPULATE_READ = 22;
 
-    /** Time for which a fetched page is taken to be in memory. */
+    /** How long a fetched page is assumed to stay in memory. */
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final @Nullable Calls CALLS = Calls.find();
+    private static final @Nullable NativeCalls CALLS = NativeCalls.find();
 
     private final MemorySegment mapped;
     private final long sinceNanos = System.nanoTime();
 
-    /** One bit for each page. Threads may undo each other's bits, which costs a further call. */
+    /** One bit per fetched page. A race may lose a bit, which only costs another system call. */
     private final long[] fetched;
 
-    private record Calls(MethodHandle madvise, int pageShift) {
+    private record NativeCalls(MethodHandle madvise, int pageShift) {
         @SuppressWarnings("restricted")
-        static @Nullable Calls find() {
+        static @Nullable NativeCalls find() {
             if (!System.getProperty("os.name", "").equals("Linux")
                     || !SlowPages.class.getModule().isNativeAccessEnabled()) {
                 return null;
@@ -48,7 +47,7 @@ public final class SlowPages {
                         linker.downcallHandle(
                                 linker.defaultLookup().findOrThrow("getpagesize"),
                                 FunctionDescriptor.of(JAVA_INT));
-                return new Calls(
+                return new NativeCalls(
                         linker.downcallHandle(
                                 linker.defaultLookup().findOrThrow("madvise"),
                                 FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT)),
@@ -68,23 +67,20 @@ public final class SlowPages {
         }
     }
 
-    /** Has fetched nothing of a file that is mapped from its first byte on. */
+    /** Creates a loader for a file that is mapped from its first byte. */
     SlowPages(MemorySegment mapped) {
         this.mapped = mapped;
         this.fetched = new long[(int) (mapped.byteSize() / MappedPages.PAGE_BYTES / Long.SIZE) + 1];
     }
 
-    /** Whether the system may have dropped pages since they were fetched. */
+    /** Returns true if the OS may have evicted the fetched pages by now. */
     boolean isStale() {
         return System.nanoTime() - sinceNanos > FRESH_NANOS;
     }
 
     /**
-     * Waits until bytes are in memory. A failure is left to whoever reads them.
-     *
-     * @param part of the file, which must stay mapped meanwhile
-     * @param start offset in the part
-     * @param lengthBytes may reach beyond its end
+     * Blocks until a range of {@code part}, a slice of the mapped file, is in memory. The range is
+     * clamped to the slice, which must stay mapped. Errors are left to the subsequent read.
      */
     public void fetch(MemorySegment part, long start, long lengthBytes) {
         long end = Math.min(start + lengthBytes, part.byteSize());
@@ -92,9 +88,9 @@ public final class SlowPages {
             return;
         }
         int shift = CALLS.pageShift;
-        long place = part.address() - mapped.address();
-        long first = (place + start) >> shift;
-        long last = (place + end - 1) >> shift;
+        long partOffset = part.address() - mapped.address();
+        long first = (partOffset + start) >> shift;
+        long last = (partOffset + end - 1) >> shift;
         while (first <= last && (fetched[(int) (first / Long.SIZE)] & 1L << first) != 0) {
             first++;
         }

@@ -5,14 +5,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 
-/** Tells a link without its target from a missing file, which the system reports alike. */
+/** Distinguishes a dangling symbolic link from a missing file, which the OS reports alike. */
 final class SymlinkChecker {
     private SymlinkChecker() {}
 
     /**
-     * To be called after a file could not be found or read.
-     *
-     * @throws UnreachableException if it is a link that leads nowhere, or is behind one
+     * Call after a failed access: throws {@link UnreachableException} if a link on the path
+     * dangles.
      */
     static void requireTarget(Path file) throws IOException {
         for (Path path = file; path != null; path = path.getParent()) {

@@ -6,23 +6,23 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
 /**
- * A file is on storage that is away, as behind a link whose target is not mounted. That may pass,
- * and says nothing about the file: it is neither missing nor damaged.
+ * Thrown when a file's storage is unavailable, such as the unmounted target of a link. This may be
+ * temporary, and does not mean that the file is missing or corrupt.
  */
 public final class UnreachableException extends IOException {
     private static final long serialVersionUID = 1;
 
-    /** The message names what cannot be reached. */
+    /** Creates an exception whose message names the unreachable path. */
     public UnreachableException(String message) {
         super(message);
     }
 
-    /** A directory that cannot be reached, with the reason that the system gave. */
+    /** Reports an unreachable directory, with the reason that the OS gave. */
     static UnreachableException of(String directory, IOException cause) {
         return new UnreachableException(directory + " cannot be reached: " + reasonOf(cause));
     }
 
-    /** A link that leads nowhere for now, with the reason that the system gave. */
+    /** Reports a link whose target is unreachable, with the reason that the OS gave. */
     static UnreachableException ofLink(String link, String target, IOException cause) {
         return of("%s is a link to %s, which".formatted(link, target), cause);
     }

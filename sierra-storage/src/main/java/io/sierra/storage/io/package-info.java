@@ -1,7 +1,7 @@
 /**
- * Files. All of the engine reaches them through {@link Device}, so that tests can replace it with
- * one that loses power or fails. {@link MappingCache} maps files for look-ups and reads; {@link
- * FileWindow} reads them without a mapping where a bad sector must be survived.
+ * File access. Start with {@link Device}, through which the engine reaches all files, so that tests
+ * can simulate power loss and I/O errors. {@link MappingCache} maps files for lookups and reads;
+ * {@link FileWindow} reads without a mapping where a bad sector must be survived.
  */
 @NullMarked
 package io.sierra.storage.io;

@@ -2,9 +2,9 @@ package io.sierra.storage.read;
 
 import java.io.IOException;
 
-/** Frames in an archive, which may be slow or away: the thread of a bucket must not wait for it. */
+/** Access to frames in cold storage, which may be slow and must not block the bucket thread. */
 public interface ArchivedFrames {
-    /** Those of a bucket without an archive. */
+    /** The instance for a bucket without cold storage. */
     ArchivedFrames NONE =
             new ArchivedFrames() {
                 @Override
@@ -16,13 +16,13 @@ public interface ArchivedFrames {
                 public void requireAtHand(long frameLocation) {}
             };
 
-    /** Whether a segment is in an archive. */
+    /** Returns true if the segment is in cold storage. */
     boolean areIn(int segmentNumber);
 
     /**
-     * Returns if a frame can be read without the archive. For the bucket's thread.
+     * Throws unless the frame is local or has been fetched from cold storage. Bucket thread only.
      *
-     * @throws IOException if not yet, or if the archive has failed
+     * @throws IOException if the frame has not been fetched yet, or cold storage has failed
      */
     void requireAtHand(long frameLocation) throws IOException;
 }

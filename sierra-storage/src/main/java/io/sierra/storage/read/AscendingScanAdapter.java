@@ -9,7 +9,8 @@ final class AscendingScanAdapter implements EventVisitor {
     private final EventVisitor visitor;
     private long next;
 
-    AscendingScanAdapter(ScanRange range, ToLongFunction<EventView> position, EventVisitor visitor) {
+    AscendingScanAdapter(
+            ScanRange range, ToLongFunction<EventView> position, EventVisitor visitor) {
         if (range.isBackwards() || !range.selection().equals(EventSelection.ALL)) {
             throw new UnsupportedOperationException(
                     "this reader supports only ascending scans without a selection");

@@ -25,27 +25,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads of one bucket: from the indexes to the frames. May be used from any thread. */
+/** Reads the events of one bucket, by following its indexes to the frames. Thread-safe. */
 public final class BucketReader {
     private static final Logger LOG = LoggerFactory.getLogger(BucketReader.class);
 
     private final DataFileCache files;
     private final BucketIndex index;
     private final Erasures erasures;
-    private final IntFunction<@Nullable String> damage;
-    private final LongConsumer onDamagedFrame;
+    private final IntFunction<@Nullable String> offlineReason;
+    private final LongConsumer onCorruptFrame;
     private final SegmentTimes times = new SegmentTimes();
     @Published private volatile StreamLister lister = StreamLister.NONE;
     @Published private volatile ArchivedFrames archived = ArchivedFrames.NONE;
 
     /**
-     * A reader of the bucket with these indexes.
+     * Creates a reader.
      *
-     * @param segments of the bucket, by number
-     * @param erasures that its reads follow
-     * @param damage reason why a partition is out of service, or null
-     * @param onDamagedFrame takes the {@link io.sierra.storage.index.FrameLocation} of a damaged
-     *     frame that a read has met; from any thread
+     * @param erasures the tombstones that reads apply
+     * @param offlineReason returns the reason why a partition is offline, or null
+     * @param onCorruptFrame called on any thread with the {@link FrameLocation} of a corrupt frame
      */
     public BucketReader(
             Device device,
@@ -53,33 +51,33 @@ public final class BucketReader {
             IntFunction<SegmentId> segments,
             BucketIndex index,
             Erasures erasures,
-            IntFunction<@Nullable String> damage,
-            LongConsumer onDamagedFrame) {
+            IntFunction<@Nullable String> offlineReason,
+            LongConsumer onCorruptFrame) {
         this.files = new DataFileCache(device, mappings, segments);
         this.index = index;
         this.erasures = erasures;
-        this.damage = damage;
-        this.onDamagedFrame = onDamagedFrame;
+        this.offlineReason = offlineReason;
+        this.onCorruptFrame = onCorruptFrame;
     }
 
-    /** Time ranges of the events in its segments. */
+    /** Returns the event time range of each sealed segment. */
     public SegmentTimes times() {
         return times;
     }
 
-    /** Sets the lister of streams. */
+    /** Sets the catalogue that lists this bucket's streams. */
     public void listBy(StreamLister newLister) {
         lister = newLister;
     }
 
-    /** Orders that its reads follow. */
+    /** Returns the tombstones that reads apply. */
     public Erasures erasures() {
         return erasures;
     }
 
     /**
-     * Whether the files have a version of a stream before a sequence, and not as expired: orders do
-     * not count. False also if only an archive could tell, or damage is in the way.
+     * Returns true if a stream version is stored below a sequence and has not been compacted away,
+     * regardless of tombstones. Returns false if its frame is corrupt or in cold storage.
      */
     public boolean isStoredBefore(
             FrameCursor cursor, int partitionId, StreamId streamId, long version, long endSequence)
@@ -104,31 +102,28 @@ public final class BucketReader {
         }
     }
 
-    /** Lists streams of this bucket. */
     StreamLister lister() {
         return lister;
     }
 
-    /** A cursor over this bucket's frames. */
+    /** Opens a cursor over this bucket's frames. */
     public FrameCursor cursor() {
-        return new FrameCursor(files, erasures, onDamagedFrame, archived, /* isOfWriter= */ false);
+        return new FrameCursor(files, erasures, onCorruptFrame, archived, /* isWriter= */ false);
     }
 
-    /** Sets the frames that are in an archive. */
+    /** Tells this reader which frames are in cold storage. */
     public void avoid(ArchivedFrames frames) {
         archived = frames;
     }
 
-    /** A cursor for the bucket's thread: a move fails rather than wait for an archive. */
+    /** Opens a cursor for the bucket thread, which throws instead of waiting for cold storage. */
     public FrameCursor cursorOfWriter() {
-        return new FrameCursor(files, erasures, onDamagedFrame, archived, /* isOfWriter= */ true);
+        return new FrameCursor(files, erasures, onCorruptFrame, archived, /* isWriter= */ true);
     }
 
     /**
-     * Partition key of a stream whose last event is in an archive, without a look there.
-     *
-     * @param found place of that event
-     * @return null if the event is not archived, or only its frame tells
+     * Returns the partition key of a stream whose last event, {@code found}, is in cold storage.
+     * Uses only the catalogue; returns null if the event is local or the catalogue lacks the key.
      */
     public @Nullable PartitionKey archivedKeyOf(
             StreamId streamId, int partitionId, long lastVersion, FoundEvent found)
@@ -138,10 +133,7 @@ public final class BucketReader {
                 : null;
     }
 
-    /**
-     * Loads the data that look-ups need into the processor's caches, and the frames that they lead
-     * to. Errors are left to the reads themselves: this never fails.
-     */
+    /** Loads index data and frames into the CPU caches. Leaves errors to the actual reads. */
     public void prefetch(Prefetch wanted) {
         try {
             MappedPages.read(() -> {
@@ -150,7 +142,7 @@ public final class BucketReader {
             });
         } catch (IOException e) {
             LOG.debug("a prefetch failed", e);
-            wanted.clear(); // the results may be nonsense
+            wanted.clear(); // the results may be garbage
         } catch (RuntimeException e) {
             LOG.warn("a prefetch failed; the read that follows will report the cause", e);
             wanted.clear();
@@ -171,10 +163,8 @@ public final class BucketReader {
     }
 
     /**
-     * Finds an event by its id.
-     *
-     * @param wanted tells which of the events with this id, one in each partition, is meant
-     * @param cursor left at the event if it was found
+     * Finds an event by id and leaves the cursor on it; returns false if there is none. An id may
+     * occur once per partition, so {@code wanted} selects among the matches.
      */
     public boolean find(EventId id, Wanted wanted, FrameCursor cursor) throws IOException {
         return index.findEvent(
@@ -183,11 +173,7 @@ public final class BucketReader {
                 location -> isEvent(cursor.moveToUnlessGone(location), id, wanted));
     }
 
-    /**
-     * The same.
-     *
-     * @param hint about this id: the place that it knows is looked at first
-     */
+    /** Finds an event by id, checking the location in a prefetch hint first. */
     public boolean find(EventId id, ReadHint hint, Wanted wanted, FrameCursor cursor)
             throws IOException {
         return (hint.leadsToFrame()
@@ -195,10 +181,10 @@ public final class BucketReader {
                 || find(id, wanted, cursor);
     }
 
-    /** Chooses among events of the same id. */
+    /** Selects among events that have the same id. */
     @FunctionalInterface
     public interface Wanted {
-        /** Whether the event that stands here is meant. */
+        /** Returns true to accept the event at this position. */
         boolean test(int partitionId, long partitionSequence);
     }
 
@@ -217,10 +203,8 @@ public final class BucketReader {
     }
 
     /**
-     * The largest version of a stream up to this one that the indexes know, or -1. Its event may be
-     * lost.
-     *
-     * @param found takes what is known of it
+     * Returns the highest indexed version at or below {@code version}, or -1, and stores its
+     * details in {@code found}. The event itself may be lost.
      */
     public long lastVersionUpTo(StreamKey stream, long version, FoundEvent found)
             throws IOException {
@@ -228,10 +212,8 @@ public final class BucketReader {
     }
 
     /**
-     * The last version of a stream that the indexes know, or -1. Its event may be lost.
-     *
-     * @param hint about this stream, which is not looked up then
-     * @param found takes what is known of it
+     * Returns a stream's last indexed version, or -1, and stores its details in {@code found}. The
+     * event itself may be lost. A prefetch hint for this stream saves the lookup.
      */
     public long lastVersion(StreamKey stream, ReadHint hint, FoundEvent found) throws IOException {
         if (!hint.known()) {
@@ -242,12 +224,11 @@ public final class BucketReader {
     }
 
     /**
-     * Moves the cursor to the last event of a stream up to a version.
+     * Moves the cursor to the last surviving event at or below a version, skipping lost events.
      *
-     * @param version that {@link #lastVersionUpTo} has found
-     * @param found its result; afterwards that of the returned version
-     * @return version of that event, or -1 if there is none, or it is gone; less than was asked for
-     *     if that one is lost
+     * @param version the result of {@link #lastVersionUpTo}
+     * @param found the details of {@code version}; updated to those of the returned version
+     * @return the version of that event, or -1 if there is none or it was compacted away
      */
     public long moveToLast(
             FrameCursor cursor, StreamId streamId, StreamKey stream, long version, FoundEvent found)
@@ -266,7 +247,7 @@ public final class BucketReader {
         return last;
     }
 
-    /** Whether a version of a stream has expired; false if it is not confirmed. */
+    /** Returns true if a stream version has expired; false if it is live or not committed. */
     public boolean hasExpired(FrameCursor cursor, int partitionId, StreamId streamId, long version)
             throws IOException {
         FoundEvent found = new FoundEvent();
@@ -274,10 +255,7 @@ public final class BucketReader {
                 && cursor.isExpiredAt(found.location(), streamId, version);
     }
 
-    /**
-     * Returns the last sequence of the transaction that holds a version, or -1 if compaction has
-     * removed it.
-     */
+    /** Returns the last sequence of a version's transaction, or -1 if it was compacted away. */
     public long sequenceOf(int partitionId, StreamId streamId, long version) throws IOException {
         FoundEvent found = new FoundEvent();
         if (lastVersionUpTo(StreamKey.of(streamId, partitionId), version, found) != version) {
@@ -289,12 +267,12 @@ public final class BucketReader {
         }
     }
 
-    /** The tombstones of this bucket, by stream. */
+    /** Returns the index of this bucket's tombstones. */
     public TombstoneIndex tombstones() {
         return new TombstoneIndex(index);
     }
 
-    /** First of the lost versions around this one, as their frame tells. */
+    /** Returns the first version of the lost range that contains {@code version}. */
     private static long firstLost(FrameReader frame, StreamKey stream, long version) {
         for (LostEntries.Versions lost : frame.lostVersions()) {
             if (lost.keyHigh() == stream.high()
@@ -320,16 +298,16 @@ public final class BucketReader {
             long watermark,
             EventVisitor visitor)
             throws IOException {
-        StreamScanner.Stream stream =
-                new StreamScanner.Stream(partitionId, streamId, partitionKey, watermark);
+        StreamScanner.ScanTarget stream =
+                new StreamScanner.ScanTarget(partitionId, streamId, partitionKey, watermark);
         try (FrameCursor cursor = cursor().asOf(watermark)) {
-            ScanRange there =
+            ScanRange bounded =
                     range.isBackwards()
                             ? range.upTo(
                                     lastVersionUpTo(stream.key(), range.last(), new FoundEvent()))
                             : range;
             return visit(
-                    new StreamScanner(index, times, damage, cursor, stream, there, count),
+                    new StreamScanner(index, times, offlineReason, cursor, stream, bounded, count),
                     count,
                     visitor);
         }
@@ -340,50 +318,51 @@ public final class BucketReader {
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
             throws IOException {
         try (FrameCursor cursor = cursor().asOf(watermark)) {
-            ScanRange there = range.upTo(watermark - 1);
+            ScanRange bounded = range.upTo(watermark - 1);
             return visit(
-                    new PartitionScanner(index, times, cursor, partitionId, there, count),
+                    new PartitionScanner(index, times, cursor, partitionId, bounded, count),
                     count,
                     visitor);
         }
     }
 
-    /** See {@link EventReader#expiredRange}. */
     ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {
         try (FrameCursor cursor = cursor()) {
             return ExpiredRange.read(index, cursor, partitionId, first, end);
         }
     }
 
-    /** Returns where there is more, or {@link ScanRange#NO_MORE}. */
-    private static long visit(EventScanner walk, long count, EventVisitor visitor) throws IOException {
+    /** Visits a page of events; returns the resume position or {@link ScanRange#NO_MORE}. */
+    private static long visit(EventScanner scanner, long count, EventVisitor visitor)
+            throws IOException {
         long left = count;
-        long passed = 0;
-        long unseen = walk.isSelective() ? ScanRange.MAX_LOOKED_AT : Long.MAX_VALUE;
-        while (walk.isInRange()) {
-            if (unseen <= 0 || (left == 0 && !walk.looksAhead())) {
-                return walk.number();
+        long skipped = 0;
+        long budget = scanner.isSelective() ? ScanRange.MAX_LOOKED_AT : Long.MAX_VALUE;
+        while (scanner.isInRange()) {
+            if (budget <= 0 || (left == 0 && !scanner.looksAhead())) {
+                return scanner.number();
             }
-            if (walk.look()) {
-                unseen -= walk.cost();
+            if (scanner.moveToCurrent()) {
+                budget -= scanner.cost();
                 if (left == 0) {
-                    return walk.number();
+                    return scanner.number();
                 }
-                if (walk.isSelected()) {
-                    left = visitor.onEvent(walk.cursor) ? left - 1 : 0;
+                if (scanner.isSelected()) {
+                    left = visitor.onEvent(scanner.cursor) ? left - 1 : 0;
                 }
-                walk.advance();
+                scanner.advance();
             } else {
-                unseen--;
-                if (++passed > ScanRange.MAX_LOOKED_AT) {
-                    SharedThreads.requireNone(); // an order may hide millions, each to be read
+                budget--;
+                if (++skipped > ScanRange.MAX_LOOKED_AT) {
+                    SharedThreads
+                            .requireDedicatedThread(); // a tombstone may hide millions of events
                 }
             }
         }
         return ScanRange.NO_MORE;
     }
 
-    /** Moves to an event; false if it is lost for good. */
+    /** Moves to an event within a frame; returns false if the event is permanently lost. */
     private boolean moveToVersion(FrameReader frame, StreamId streamId, long streamVersion)
             throws IOException {
         if (frame.kind() == FrameKind.LOST) {
@@ -424,9 +403,9 @@ public final class BucketReader {
             MappingCache mappings,
             IntFunction<SegmentId> segments,
             BucketIndex index,
-            IntFunction<@Nullable String> damage,
-            LongConsumer onDamagedFrame) {
-        this(device, mappings, segments, index, Erasures.NONE, damage, onDamagedFrame);
+            IntFunction<@Nullable String> offlineReason,
+            LongConsumer onCorruptFrame) {
+        this(device, mappings, segments, index, Erasures.NONE, offlineReason, onCorruptFrame);
     }
 
     /**

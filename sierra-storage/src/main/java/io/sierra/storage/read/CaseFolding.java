@@ -4,11 +4,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives all cases of a letter one form: the upper case of its lower case. So {@code ß}, {@code ẞ}
- * and {@code ss} are the same, as are {@code σ} and {@code ς}, and every i with or without a dot.
+ * Folds each letter to the upper case of its lower case. This equates {@code ß}, {@code ẞ} and
+ * {@code ss}; {@code σ} and {@code ς}; and every i with or without a dot.
  */
 final class CaseFolding {
-    /** Forms of the characters of 16 bits; null for those that are their own. */
+    /** The folded form of each 16-bit character; null for characters without case. */
     private static final @Nullable String[] FORMS = forms();
 
     private CaseFolding() {}
@@ -24,17 +24,17 @@ final class CaseFolding {
         return forms;
     }
 
-    /** The form of a character, which may be several; null if {@link #simple} has it. */
+    /** Returns a code point's folded form as a string, or null to use {@link #simple}. */
     static @Nullable String full(int codePoint) {
         return codePoint < FORMS.length ? FORMS[codePoint] : null;
     }
 
-    /** The form of a character for which {@link #full} has none. */
+    /** Folds a code point for which {@link #full} returns null. */
     static int simple(int codePoint) {
         return codePoint < FORMS.length ? codePoint : Character.toUpperCase(codePoint);
     }
 
-    /** The code points of a text's form. */
+    /** Returns the code points of the case-folded text. */
     static int[] of(String text) {
         StringBuilder folded = new StringBuilder();
         text.codePoints()

@@ -2,7 +2,7 @@ package io.sierra.storage.read;
 
 import java.io.IOException;
 
-/** Counting these events takes too much; fewer of them may be counted. */
+/** Thrown when a count request would be too expensive. A narrower request may succeed. */
 public final class CountRefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -10,7 +10,7 @@ public final class CountRefusedException extends IOException {
         super(reason);
     }
 
-    /** Omits the stack trace: only the client is told. */
+    /** Omits the stack trace, because this exception only becomes an error reply. */
     @Override
     public synchronized Throwable fillInStackTrace() {
         return this;

@@ -9,55 +9,47 @@ import java.util.Arrays;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The data files of one bucket. They are kept, because every read needs one. */
+/** Caches the handles of a bucket's segment data files, because every read needs one. */
 final class DataFileCache {
     private static final int FIRST_CAPACITY = 16;
 
-    /**
-     * Segments whose files are kept: some 40 billion events. Larger numbers come from bad indexes.
-     */
-    private static final int MAX_KNOWN = 1 << 20;
+    /** Cache limit, enough for about 40 billion events. A higher number means a corrupt index. */
+    private static final int MAX_CACHED = 1 << 20;
 
     private final Device device;
     private final MappingCache mappings;
     private final IntFunction<SegmentId> segments;
     @Published private volatile @Nullable DataFile[] byNumber = {};
 
-    /**
-     * A segment's data file.
-     *
-     * @param mapped the file, to be read
-     * @param description for messages
-     */
+    /** A segment's data file, with a {@code description} for use in messages. */
     record DataFile(SegmentId segment, MappedFile mapped, String description) {}
 
-    /** The files of these segments, by number. */
     DataFileCache(Device device, MappingCache mappings, IntFunction<SegmentId> segments) {
         this.device = device;
         this.mappings = mappings;
         this.segments = segments;
     }
 
-    /** The file of a segment. Any thread. */
+    /** Returns the data file of a segment. Thread-safe. */
     DataFile of(int segmentNumber) {
         @Nullable DataFile[] known = byNumber;
         if (segmentNumber < 0) {
-            return make(segmentNumber);
+            return create(segmentNumber);
         }
         DataFile file = segmentNumber < known.length ? known[segmentNumber] : null;
         return file == null ? add(segmentNumber) : file;
     }
 
-    private DataFile make(int segmentNumber) {
+    private DataFile create(int segmentNumber) {
         SegmentId segment = segments.apply(segmentNumber);
         String path = segment.dataFile();
         return new DataFile(segment, mappings.file(path), device.describe(path));
     }
 
-    /** Keeps a file. Threads that do so at once may undo each other: it is then made once more. */
+    /** Creates and caches a handle. A race may lose the entry, which is then created again. */
     private DataFile add(int segmentNumber) {
-        DataFile file = make(segmentNumber);
-        if (segmentNumber >= MAX_KNOWN) {
+        DataFile file = create(segmentNumber);
+        if (segmentNumber >= MAX_CACHED) {
             return file;
         }
         @Nullable DataFile[] known = byNumber;
@@ -65,7 +57,7 @@ final class DataFileCache {
             int length = Math.max(FIRST_CAPACITY, segmentNumber + segmentNumber / 2 + 1);
             known = Arrays.copyOf(known, length);
         }
-        known[segmentNumber] = file; // immutable, so every thread sees all of it
+        known[segmentNumber] = file; // immutable, so safely published
         byNumber = known;
         return file;
     }

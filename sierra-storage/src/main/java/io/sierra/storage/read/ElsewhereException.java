@@ -2,16 +2,15 @@ package io.sierra.storage.read;
 
 import java.io.IOException;
 
-/** The requested data is not on this node, and the reader must not wait for another one. */
+/** Thrown when a read needs another node, but the reader is not allowed to wait for one. */
 public final class ElsewhereException extends IOException {
     private static final long serialVersionUID = 1;
 
-    /** Says that another node has to be asked. */
     public ElsewhereException() {
         super("the read must be served by another node");
     }
 
-    /** Omits the stack trace: the read is begun again where it may wait. */
+    /** Omits the stack trace, because the read is simply retried on a thread that may block. */
     @Override
     public synchronized Throwable fillInStackTrace() {
         return this;

@@ -15,11 +15,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Event that orders to erase others, or to let them expire, see {@link Erasure}. It belongs into
- * their partition.
+ * A tombstone that is ready to be appended: an event that erases or expires other events of the
+ * same partition. See {@link Erasure}.
  *
- * @param firstVersion of the events that there are, inclusive
- * @param lastVersion inclusive
+ * @param firstVersion first affected version that currently exists, inclusive
+ * @param lastVersion last affected version, inclusive
  */
 public record EraseOrder(
         long firstVersion, long lastVersion, PartitionKey partitionKey, NewEvent event) {
@@ -27,14 +27,12 @@ public record EraseOrder(
     private static final byte[] NO_METADATA = {};
 
     /**
-     * Makes the order for events of a stream, as far as there are any now.
+     * Creates a tombstone that erases the existing events in an inclusive range of versions.
      *
-     * @param watermark of the stream's partition
-     * @param firstVersion inclusive
-     * @param lastVersion inclusive
-     * @param id of the order; null if the store is to choose one
-     * @param user who gives it; null if users have no names
-     * @return null if there is no such event
+     * @param watermark watermark of the stream's partition
+     * @param id event id of the tombstone; null to let the store choose
+     * @param user the requesting user; null if there are no named users
+     * @return the tombstone, or null if the range has no events
      */
     public static @Nullable EraseOrder of(
             EventReader reader,
@@ -47,7 +45,7 @@ public record EraseOrder(
             @Nullable EventId id,
             @Nullable String user)
             throws IOException {
-        Erasure order =
+        Erasure erasure =
                 find(
                         reader,
                         partitionId,
@@ -56,10 +54,10 @@ public record EraseOrder(
                         watermark,
                         new ScanRange(firstVersion, lastVersion, /* isBackwards= */ false),
                         /* expiry= */ null);
-        return order == null ? null : of(order, partitionKey, id, user, TrimDetails.NONE);
+        return erasure == null ? null : of(erasure, partitionKey, id, user, TrimDetails.NONE);
     }
 
-    /** The order for the events that a range has now; null if it has none. */
+    /** Describes the events that currently exist in a version range; null if there are none. */
     static @Nullable Erasure find(
             EventReader reader,
             int partitionId,
@@ -78,7 +76,7 @@ public record EraseOrder(
                         versions,
                         /* count= */ 1,
                         watermark,
-                        event -> note(event, first));
+                        event -> recordPosition(event, first));
         if (first[0] < 0) {
             return null;
         }
@@ -89,8 +87,8 @@ public record EraseOrder(
                         new ScanRange(versions.first(), versions.last(), /* isBackwards= */ true),
                         /* count= */ 1,
                         watermark,
-                        event -> note(event, last));
-        // They may have expired between the two reads.
+                        event -> recordPosition(event, last));
+        // The events may have expired between the two scans.
         return last[0] < 0
                 ? null
                 : new Erasure(
@@ -106,9 +104,9 @@ public record EraseOrder(
                         expiry);
     }
 
-    /** The event with an order for a stream of this key. */
+    /** Encodes a tombstone for a stream with the given partition key. */
     static EraseOrder of(
-            Erasure order,
+            Erasure erasure,
             PartitionKey key,
             @Nullable EventId id,
             @Nullable String user,
@@ -116,23 +114,20 @@ public record EraseOrder(
         NewEvent event =
                 new NewEvent(
                         Erasure.STREAM,
-                        order.eventName().getBytes(StandardCharsets.UTF_8),
+                        erasure.eventName().getBytes(StandardCharsets.UTF_8),
                         id,
                         new ExpectedVersion.Any(),
                         NewEvent.NOW,
-                        OrderFields.write(order, key, user, details),
+                        OrderFields.write(erasure, key, user, details),
                         NO_METADATA);
         return new EraseOrder(
-                order.firstVersion(),
-                order.lastVersion(),
-                Erasure.keyOf(order.partitionId()),
+                erasure.firstVersion(),
+                erasure.lastVersion(),
+                Erasure.keyOf(erasure.partitionId()),
                 event);
     }
 
-    /**
-     * Returns this trim marked as issued by a {@code DAYS} policy, which a restore always applies
-     * again.
-     */
+    /** Marks this trim as issued by a {@code DAYS} policy, which a restore always reapplies. */
     public EraseOrder byAge() throws IOException {
         byte[] payload = event.payload();
         TrimDetails details = TrimDetails.parse(payload);
@@ -145,13 +140,13 @@ public record EraseOrder(
                         details.latestMillis(), details.previousNumber(), /* isByAge= */ true));
     }
 
-    private static boolean note(EventView event, long[] numbers) {
+    private static boolean recordPosition(EventView event, long[] numbers) {
         numbers[0] = event.streamVersion();
         numbers[1] = event.partitionSequence();
         return false;
     }
 
-    /** Number of events that it erases, those included that are erased already. */
+    /** Returns the number of events covered, including those that are already erased. */
     public long events() {
         return lastVersion - firstVersion + 1;
     }

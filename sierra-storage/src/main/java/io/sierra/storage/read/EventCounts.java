@@ -4,10 +4,10 @@ import io.sierra.protocol.event.EventGrouping;
 import java.util.SortedMap;
 
 /**
- * Numbers of events.
+ * The result of counting events.
  *
- * @param streams that have them; those of one id with several partition keys count each
- * @param groups number of events of each name, or of each day such as {@code 2026-12-21}; empty for
- *     {@link EventGrouping#NONE}
+ * @param streams number of streams; a stream id counts once for each of its partition keys
+ * @param groups event count per name, or per day such as {@code 2026-12-21}; empty for {@link
+ *     EventGrouping#NONE}
  */
 public record EventCounts(long streams, long events, SortedMap<String, Long> groups) {}

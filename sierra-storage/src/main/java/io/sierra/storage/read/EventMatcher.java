@@ -4,14 +4,14 @@ import io.sierra.protocol.event.EventSelection;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the events of an {@link EventSelection}. For one thread. */
+/** Tests events against an {@link EventSelection}. Not thread-safe. */
 final class EventMatcher {
     private static final EventMatcher EVERYTHING = new EventMatcher(EventSelection.ALL);
 
     private final boolean isEverything;
     private final long fromNanos;
 
-    /** Inclusive, so that the largest time needs no end after it. */
+    /** Inclusive, so that the maximum timestamp can be matched without overflow. */
     private final long lastNanos;
 
     private final @Nullable EventNames names;
@@ -44,12 +44,12 @@ final class EventMatcher {
                         && (search == null || search.isIn(event)));
     }
 
-    /** For how many of {@link ScanRange#MAX_LOOKED_AT} an event counts. */
+    /** Returns how much of a page's {@link ScanRange#MAX_LOOKED_AT} budget an event consumes. */
     int costOf(EventView event) {
         return search == null ? 1 : TextSearch.costOf(event);
     }
 
-    /** Whether a segment may have such events; true if its times are not known. */
+    /** Returns true if a segment may contain matching events, or its time range is unknown. */
     boolean mayMatch(SegmentTimes times, int segmentNumber) {
         return isEverything
                 || times.of(segmentNumber)

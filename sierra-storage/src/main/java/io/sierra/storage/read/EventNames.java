@@ -5,20 +5,20 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
-/** Names of events that are looked for. Makes no object while it compares. For one thread. */
+/** A set of event names to filter by, which matches without allocating. Not thread-safe. */
 public final class EventNames {
     /** Sorted by {@link Arrays#compare(byte[], byte[])}. */
     private final byte[][] names;
 
     private final ByteBuffer name = ByteBuffer.allocate(NewEvent.MAX_NAME_LENGTH_BYTES);
 
-    /** These names, in UTF-8. */
+    /** Creates a set of UTF-8 names. */
     public EventNames(List<byte[]> names) {
         this.names = names.toArray(byte[][]::new);
         Arrays.sort(this.names, Arrays::compare);
     }
 
-    /** Whether the event has one of them. */
+    /** Returns true if the event's name is in this set. */
     public boolean contain(EventView event) {
         event.copyName(name.clear());
         int low = 0;

@@ -11,16 +11,13 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * Reads confirmed events. May be used from any thread and may wait for the disk, so not from an
- * event loop.
+ * Reads committed events. Thread-safe, but may block on disk, so do not call it on an event loop. A
+ * read from a bucket that is loading throws {@link PartitionLoadingException}.
  *
- * <p>A read that needs a partition whose bucket is loading fails with a {@link
- * PartitionLoadingException}.
- *
- * <p>Every read is bounded by a watermark that its caller fixed beforehand, from {@link
- * #watermark}: events at or above it are not seen, even if they have been confirmed meanwhile. A
- * pipelined append after a read never shows in that read. Trims at or above the watermark are
- * ignored too, unless compaction has already applied them, so a read sees one position of the log.
+ * <p>Every read is bounded by a watermark that the caller obtained earlier from {@link #watermark}.
+ * Events at or above it stay invisible, so a read never sees an append that was pipelined after it.
+ * Trims at or above the watermark are ignored too, unless compaction has already applied them, so a
+ * read sees one position of the log.
  *
  * <p>An implementation must override the {@link ScanRange} overloads of {@code scanStream} and
  * {@code scanPartition}. One that overrides only the other overloads, as in release 0.1.0, supports
@@ -28,72 +25,61 @@ import java.util.stream.IntStream;
  */
 public interface EventReader {
 
-    /** First sequence of the partition that is not confirmed. Exclusive: 0 for an empty one. */
+    /** Returns the partition's first uncommitted sequence, which is 0 for an empty partition. */
     long watermark(int partitionId);
 
-    /** The watermarks of all partitions, by their id. */
+    /** Returns the watermarks of all partitions, indexed by partition id. */
     default long[] watermarks(Partitioning partitioning) {
         return IntStream.range(0, partitioning.partitionCount())
                 .mapToLong(this::watermark)
                 .toArray();
     }
 
-    /**
-     * Whether all confirmed events of a partition are on this node. If not, reads of it may wait
-     * for another one.
-     */
+    /** Returns true if this node has all committed events of a partition, so reads are local. */
     default boolean isNear(int partitionId) {
         return true;
     }
 
     /**
-     * This reader for threads that must not wait: it asks no other node. A read that would have to
-     * fails with an {@link ElsewhereException}, before its visitor was called.
+     * Returns a local-only view of this reader. A read that would need another node throws {@link
+     * ElsewhereException} before it calls its visitor.
      */
     default EventReader nearby() {
         return this;
     }
 
     /**
-     * This reader for callers that try again by themselves: a read asks each other node once at
-     * most, and fails with a {@link PartitionUnreachableException} if none answers.
+     * Returns a view for callers that retry on their own. A read asks each other node at most once,
+     * and throws {@link PartitionUnreachableException} if none answers.
      */
     default EventReader withoutRetries() {
         return this;
     }
 
-    /** Takes announcements of the next reads, for one thread. */
+    /** Returns a prefetcher for upcoming reads, for use by one thread. */
     default ReadAhead readAhead() {
         return ReadAhead.NOTHING;
     }
 
     /**
-     * Looks an event up, first in the partition that its id names, then everywhere.
+     * Looks up an event by id, first in the partition encoded in the id, then in all others.
      *
-     * @return whether there is one and {@code visitor} was called with it
-     * @throws PartitionFailedException if there is none, but it may be lost: a partition is out of
-     *     service
-     * @throws PartitionLoadingException if there is none, but it may be in a bucket that is loading
+     * @return true if the event was found and passed to {@code visitor}
+     * @throws PartitionFailedException if it was not found and a partition is offline
+     * @throws PartitionLoadingException if it was not found and a bucket is loading
      */
     boolean get(EventId id, EventVisitor visitor) throws IOException;
 
-    /**
-     * As {@link #get(EventId, EventVisitor)}.
-     *
-     * @param hint about this id
-     */
+    /** Like {@link #get(EventId, EventVisitor)}, using a prefetch hint for this id. */
     default boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
         return get(id, visitor);
     }
 
     /**
-     * Visits events of a stream in ascending order of version.
+     * Visits up to {@code count} events of a stream in an inclusive, ascending version range.
      *
-     * @param firstVersion inclusive
-     * @param lastVersion inclusive
-     * @param count most events to visit
-     * @param watermark of the stream's partition
-     * @return whether the stream has a further event up to {@code lastVersion}
+     * @param watermark watermark of the stream's partition
+     * @return true if the range contains more events
      */
     default boolean scanStream(
             StreamId streamId,
@@ -109,39 +95,33 @@ public interface EventReader {
                 != ScanRange.NO_MORE;
     }
 
-    /**
-     * Version at which the present life of a stream begins: 0, or the one after the last order that
-     * has trimmed all of it.
-     */
+    /** Returns the first version of the current stream generation: 0 if never deleted. */
     default long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
         throw new IOException("this reader does not support stream generations");
     }
 
-    /** The same as of a watermark: later deletions are ignored. */
+    /** Returns the first version of the stream generation that is current at a watermark. */
     default long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         return lifeStart(streamId, partitionKey);
     }
 
     /**
-     * Returns the latest timestamp among the trimmed events of a stream, and the number of its
-     * newest tombstone, as of a watermark. These are the values that its next tombstone starts
-     * from.
+     * Returns the latest timestamp among a stream's trimmed events, and the number of its newest
+     * tombstone, as of a watermark. The stream's next tombstone builds on these values.
      */
     default TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         return TrimDetails.NONE;
     }
 
-    /** Last version that a stream was given, though its event may have expired; -1 if none was. */
+    /** Returns the last version assigned in a stream, even if it has expired; -1 if none. */
     long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException;
 
     /**
-     * As {@link #streamVersion(StreamId, PartitionKey, long)}.
-     *
-     * @param watermark that was fixed before the hint was fetched
-     * @param hint about this stream
+     * Returns the last version assigned in a stream, using a prefetch hint for the stream. The
+     * watermark must have been obtained before the hint.
      */
     default long streamVersion(
             StreamId streamId, PartitionKey partitionKey, long watermark, ReadHint hint)
@@ -149,7 +129,7 @@ public interface EventReader {
         return streamVersion(streamId, partitionKey, watermark);
     }
 
-    /** Version of the oldest event that a stream has, or -1 if it has none. */
+    /** Returns the version of a stream's oldest remaining event, or -1 if it has none. */
     default long firstVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         long[] version = {-1};
@@ -171,13 +151,12 @@ public interface EventReader {
     }
 
     /**
-     * Whether there is a stream of this id with an event, whatever its partition key. Without an
-     * index, this reads the log until an event of the stream turns up.
+     * Returns true if a stream with this id has an event under any partition key. The default
+     * implementation scans the log.
      *
-     * @param watermarks of all partitions, by their id
-     * @throws PartitionFailedException if there is none, but it may be lost: a partition is out of
-     *     service
-     * @throws PartitionLoadingException if there is none, but it may be in a bucket that is loading
+     * @param watermarks indexed by partition id
+     * @throws PartitionFailedException if none was found and a partition is offline
+     * @throws PartitionLoadingException if none was found and a bucket is loading
      */
     default boolean hasStream(StreamId streamId, long[] watermarks) throws IOException {
         boolean[] found = {false};
@@ -195,9 +174,9 @@ public interface EventReader {
     }
 
     /**
-     * Tells what has expired in a range of a partition's sequences, for a copy of its events.
+     * Describes the expired and lost events in a range of sequences, for copying a partition.
      *
-     * @param endSequence exclusive; not beyond the watermark
+     * @param endSequence exclusive; must not exceed the watermark
      */
     default ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
             throws IOException {
@@ -205,11 +184,11 @@ public interface EventReader {
     }
 
     /**
-     * Lists streams in the order of the bytes of their names.
+     * Returns a page of streams, sorted by the bytes of their names.
      *
-     * @param count after which the page ends with a whole name, at least 1; it may end before
-     * @param watermarks of all partitions, by their id; 0 if its streams are not wanted
-     * @throws ListIncompleteException if not all streams are known yet
+     * @param count page size, at least 1; a page may be shorter, and never splits equal names
+     * @param watermarks indexed by partition id; 0 excludes a partition
+     * @throws ListIncompleteException if the stream catalogue is still being built
      */
     default StreamPage listStreams(StreamRange range, int count, long[] watermarks)
             throws IOException {
@@ -217,13 +196,13 @@ public interface EventReader {
     }
 
     /**
-     * Counts events. For all streams together their number is known beforehand; with a prefix the
-     * streams are looked at one by one, and their events are read if they are to be grouped.
+     * Counts events. Totals for all streams are precomputed; a grouped count with a prefix has to
+     * read the events of the matching streams.
      *
-     * @param prefix that the names of the streams have, in UTF-8; empty for any
-     * @param watermarks of all partitions, by their id; 0 if its events are not wanted
-     * @throws ListIncompleteException if not all streams are known yet
-     * @throws CountRefusedException if too many would have to be read, or are all different
+     * @param prefix UTF-8 prefix of the stream names; empty for all streams
+     * @param watermarks indexed by partition id; 0 excludes a partition
+     * @throws ListIncompleteException if the stream catalogue is still being built
+     * @throws CountRefusedException if there are too many events to read, or too many groups
      */
     default EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
@@ -231,12 +210,9 @@ public interface EventReader {
     }
 
     /**
-     * Visits events of a partition in ascending order of sequence.
+     * Visits up to {@code count} events of a partition in an inclusive, ascending sequence range.
      *
-     * @param firstSequence inclusive
-     * @param lastSequence inclusive
-     * @param count most events to visit
-     * @return whether the partition has a further event up to {@code lastSequence}
+     * @return true if the range contains more events
      */
     default boolean scanPartition(
             int partitionId,
@@ -251,12 +227,10 @@ public interface EventReader {
     }
 
     /**
-     * Visits events of a stream in the order of the range.
+     * Visits up to {@code count} events of a stream, in the direction of a version range.
      *
-     * @param range of versions
-     * @param count most events to visit
-     * @param watermark of the stream's partition
-     * @return version at which the range goes on, or {@link ScanRange#NO_MORE}
+     * @param watermark watermark of the stream's partition
+     * @return the version at which to resume, or {@link ScanRange#NO_MORE}
      */
     default long scanStream(
             StreamId streamId,
@@ -266,7 +240,8 @@ public interface EventReader {
             long watermark,
             EventVisitor visitor)
             throws IOException {
-        AscendingScanAdapter scan = new AscendingScanAdapter(range, EventView::streamVersion, visitor);
+        AscendingScanAdapter scan =
+                new AscendingScanAdapter(range, EventView::streamVersion, visitor);
         return scanStream(
                         streamId, partitionKey, range.first(), range.last(), count, watermark, scan)
                 ? scan.next()
@@ -274,16 +249,15 @@ public interface EventReader {
     }
 
     /**
-     * Visits events of a partition in the order of the range.
+     * Visits up to {@code count} events of a partition, in the direction of a sequence range.
      *
-     * @param range of sequences
-     * @param count most events to visit
-     * @return sequence at which the range goes on, or {@link ScanRange#NO_MORE}
+     * @return the sequence at which to resume, or {@link ScanRange#NO_MORE}
      */
     default long scanPartition(
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
             throws IOException {
-        AscendingScanAdapter scan = new AscendingScanAdapter(range, EventView::partitionSequence, visitor);
+        AscendingScanAdapter scan =
+                new AscendingScanAdapter(range, EventView::partitionSequence, visitor);
         return scanPartition(partitionId, range.first(), range.last(), count, watermark, scan)
                 ? scan.next()
                 : ScanRange.NO_MORE;

@@ -5,15 +5,14 @@ import io.sierra.storage.index.FrameLocation;
 import java.io.IOException;
 
 /**
- * Goes from event to event of a stream or a partition, in either direction, and passes over events
- * that are lost for good or have expired. Looks up several places at once. For one read on one
- * thread.
+ * Scans a stream or partition in either direction, skipping lost and expired events. Frame
+ * locations are looked up in batches. A <i>number</i> is a version or a sequence. Not thread-safe.
  */
 abstract class EventScanner {
-    /** A number that is in no range. */
+    /** A number outside every range, which ends the scan. */
     static final long END = -1;
 
-    private static final int MAX_PLACES = 128;
+    private static final int MAX_BATCH = 128;
 
     final FrameCursor cursor;
     private final SegmentTimes times;
@@ -22,27 +21,25 @@ abstract class EventScanner {
     private final int step;
     private final boolean looksAhead;
 
-    /** Frames of {@link #placeCount} numbers, in the order in which the walk comes to them. */
-    private final long[] places;
+    /** Frame locations of the current batch of {@link #batchSize} numbers, in scan order. */
+    private final long[] locations;
 
-    private long placesStart;
-    private int placeCount;
-    private int nextPlaceCount;
+    private long batchStart;
+    private int batchSize;
+    private int nextBatchSize;
     private long number;
 
-    /** Segment judged last, as events of one mostly follow each other. */
-    private int judgedSegment = -1;
+    /** The segment whose time range was last checked, cached because events cluster by segment. */
+    private int checkedSegment = -1;
 
-    private boolean isJudgedWorthReading;
+    private boolean checkedSegmentMayMatch;
 
     /**
-     * A walk through a range.
+     * Creates a scanner, which uses {@code times} to skip segments that cannot match.
      *
-     * @param times of the segments; those that can have no event of the range are not read
-     * @param range ends where the stream or partition does, or before; that of a stream may end
-     *     later if it is read forwards
-     * @param count about how many events will be looked at
-     * @param endsEarly whether the range may end before its last number
+     * @param range must not extend past the last event, except in a forward scan of a stream
+     * @param count expected number of events, which sizes the first batch
+     * @param endsEarly true if the events may end before the range does
      */
     EventScanner(
             FrameCursor cursor,
@@ -57,135 +54,117 @@ abstract class EventScanner {
         this.step = range.isBackwards() ? -1 : 1;
         this.number = range.isBackwards() ? range.last() : range.first();
         this.looksAhead = endsEarly && !isSelective();
-        this.nextPlaceCount = Math.clamp(count, 1, MAX_PLACES - 1) + (looksAhead ? 1 : 0);
-        this.places = new long[isSelective() ? MAX_PLACES : nextPlaceCount];
+        this.nextBatchSize = Math.clamp(count, 1, MAX_BATCH - 1) + (looksAhead ? 1 : 0);
+        this.locations = new long[isSelective() ? MAX_BATCH : nextBatchSize];
     }
 
-    /**
-     * Looks up frames of consecutive numbers.
-     *
-     * @param found takes them; {@link FrameLocation#NONE} for numbers that the index does not have
-     */
+    /** Fills {@code found} with frame locations, or {@link FrameLocation#NONE} where unindexed. */
     abstract void locate(long first, long[] found, int count) throws IOException;
 
-    /**
-     * Moves the cursor to an event.
-     *
-     * @return its number, or the one to go on at if it is lost or may not be seen
-     */
-    abstract long moveTo(long place, long wanted) throws IOException;
+    /** Moves the cursor to an event; returns its number, or where to resume if it is hidden. */
+    abstract long moveTo(long location, long wanted) throws IOException;
 
-    /**
-     * Looks up the last number up to this one.
-     *
-     * @return -1 if there is none
-     */
+    /** Returns the highest indexed number at or below {@code wanted}, or -1. */
     abstract long lastUpTo(long wanted, FoundEvent found) throws IOException;
 
-    /** Number to go on at if the index lacks one; the same if it may have come since. */
-    abstract long behindMissing(long missing) throws IOException;
+    /** Returns where to resume after an unindexed number; the same number to try again. */
+    abstract long skipMissing(long missing) throws IOException;
 
     final boolean isBackwards() {
         return range.isBackwards();
     }
 
-    /** The version or sequence that comes next. */
+    /** Returns the version or sequence that the scan reads next. */
     final long number() {
         return number;
     }
 
-    /** Whether the range has this number; there need not be an event. */
+    /** Returns true if the current number is within the range, even if it has no event. */
     final boolean isInRange() {
         return range.contains(number);
     }
 
-    /** Goes on to the next number. */
     final void advance() {
         number += step;
     }
 
-    /**
-     * Moves the cursor to the event of {@link #number}.
-     *
-     * @return false if there is none to be seen; the walk has gone on then
-     */
-    final boolean look() throws IOException {
+    /** Moves the cursor to the current event; if none is visible, skips ahead and returns false. */
+    final boolean moveToCurrent() throws IOException {
         long wanted = number;
-        long place = place();
-        if (place == FrameLocation.NONE) {
-            number = behindMissing(wanted);
-            placeCount = 0;
+        long location = currentLocation();
+        if (location == FrameLocation.NONE) {
+            number = skipMissing(wanted);
+            batchSize = 0;
             return false;
-        } else if (isWorthReading(FrameLocation.segmentNumber(place))) {
-            cursor.touch(places, (int) Math.abs(wanted - placesStart), placeCount);
-            number = moveTo(place, wanted);
+        } else if (segmentMayMatch(FrameLocation.segmentNumber(location))) {
+            cursor.touch(locations, (int) Math.abs(wanted - batchStart), batchSize);
+            number = moveTo(location, wanted);
         } else {
-            number = behindSegment(wanted);
+            number = skipSegment(wanted);
         }
         return number == wanted;
     }
 
-    /** Whether a segment may have events that are wanted. */
-    private boolean isWorthReading(int segment) {
-        if (segment != judgedSegment) {
-            judgedSegment = segment;
-            isJudgedWorthReading = selector.mayMatch(times, segment);
+    /** Returns true if a segment's time range may contain selected events. */
+    private boolean segmentMayMatch(int segment) {
+        if (segment != checkedSegment) {
+            checkedSegment = segment;
+            checkedSegmentMayMatch = selector.mayMatch(times, segment);
         }
-        return isJudgedWorthReading;
+        return checkedSegmentMayMatch;
     }
 
-    /** Whether the event that the cursor stands at is wanted. */
+    /** Returns true if the current event matches the range's selection. */
     final boolean isSelected() {
         return selector.matches(cursor);
     }
 
-    /** See {@link EventMatcher#costOf}; of the event that the cursor stands at. */
+    /** Returns the scan budget that the current event consumes; see {@link EventMatcher#costOf}. */
     final int cost() {
         return selector.costOf(cursor);
     }
 
-    /** Whether existing events may be passed over. */
+    /** Returns true if the scan filters events. */
     final boolean isSelective() {
         return !selector.isEverything();
     }
 
     /**
-     * Whether only a look at the next event tells if there is more after a full page. Otherwise
-     * each further number of the range stands for more, and a damaged event cannot fail the page
-     * before it.
+     * Returns true if the scan must read one event past a full page to know whether more exist.
+     * Otherwise the range alone decides, and a corrupt event cannot fail the page before it.
      */
     final boolean looksAhead() {
         return looksAhead;
     }
 
-    /** Next number, in the walk's direction, outside of this one's segment. */
-    private long behindSegment(long wanted) throws IOException {
+    /** Returns the next number, in scan direction, beyond the segment that holds {@code wanted}. */
+    private long skipSegment(long wanted) throws IOException {
         FoundEvent found = new FoundEvent();
         if (lastUpTo(wanted, found) != wanted) {
-            return wanted + step; // it has expired since its place was looked up
+            return wanted + step; // the event expired after it was located
         }
         return isBackwards() ? found.firstInSegment() - 1 : found.lastInSegment() + 1;
     }
 
-    private long place() throws IOException {
-        long next = (number - placesStart) * step;
-        if (next < 0 || next >= placeCount) {
-            lookUpPlaces();
+    private long currentLocation() throws IOException {
+        long next = (number - batchStart) * step;
+        if (next < 0 || next >= batchSize) {
+            loadBatch();
             next = 0;
         }
-        return places[(int) next];
+        return locations[(int) next];
     }
 
-    private void lookUpPlaces() throws IOException {
+    private void loadBatch() throws IOException {
         long distance = isBackwards() ? number - range.first() : range.last() - number;
-        placeCount = (int) Math.min(nextPlaceCount - 1, distance) + 1;
-        placesStart = number;
-        nextPlaceCount = Math.min(2 * nextPlaceCount, places.length);
+        batchSize = (int) Math.min(nextBatchSize - 1, distance) + 1;
+        batchStart = number;
+        nextBatchSize = Math.min(2 * nextBatchSize, locations.length);
         if (isBackwards()) {
-            locate(number - placeCount + 1, places, placeCount);
-            reverse(places, placeCount);
+            locate(number - batchSize + 1, locations, batchSize);
+            reverse(locations, batchSize);
         } else {
-            locate(number, places, placeCount);
+            locate(number, locations, batchSize);
         }
     }
 

@@ -5,11 +5,11 @@ import java.time.LocalDate;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Adds up {@link EventCounts}. For one thread. */
+/** Accumulates {@link EventCounts}. Not thread-safe. */
 public final class EventTally {
     private static final long NANOS_PER_DAY = TimeUnit.DAYS.toNanos(1);
 
-    /** Limit of groups: a store with more has names that are as good as ids. */
+    /** Maximum number of groups. Beyond this, event names are effectively unique ids. */
     private static final int MAX_GROUPS = 100_000;
 
     private final TreeMap<String, Long> groups = new TreeMap<>();
@@ -17,37 +17,30 @@ public final class EventTally {
     private long streams;
     private long events;
 
-    /** The day of a time in UTC, counted from 1970-01-01. */
+    /** Returns the UTC day of a timestamp, counted from 1970-01-01. */
     public static long dayOf(long timestampNanos) {
         return Math.floorDiv(timestampNanos, NANOS_PER_DAY);
     }
 
-    /** Adds streams and events. */
     public void add(long moreStreams, long moreEvents) {
         streams += moreStreams;
         events += moreEvents;
     }
 
-    /** Adds to the number of events with this name, which is UTF-8. */
+    /** Adds to the count of the events with a given UTF-8 name. */
     public void addName(byte[] name, long count) {
         addGroup(new String(name, StandardCharsets.UTF_8), count);
     }
 
-    /**
-     * Adds to the number of events of a day.
-     *
-     * @param day see {@link #dayOf}
-     */
+    /** Adds to the count of a day, given as a result of {@link #dayOf}. */
     public void addDay(long day, long count) {
         addGroup(LocalDate.ofEpochDay(day).toString(), count);
     }
 
-    /** Adds the counts of other streams. */
     public void add(EventCounts counts) {
         add(counts, 1);
     }
 
-    /** Subtracts the counts of streams that are not wanted after all. */
     public void subtract(EventCounts counts) {
         add(counts, -1);
     }
@@ -65,11 +58,7 @@ public final class EventTally {
         }
     }
 
-    /**
-     * The sum so far.
-     *
-     * @throws CountRefusedException if there are too many groups to tell
-     */
+    /** Returns the totals; throws {@link CountRefusedException} if there are too many groups. */
     public EventCounts counts() throws CountRefusedException {
         if (hasTooManyGroups) {
             throw new CountRefusedException(

@@ -1,13 +1,9 @@
 package io.sierra.storage.read;
 
-/** Takes the events of a read, one after the other. */
+/** Receives the events of a read, in order. */
 @FunctionalInterface
 public interface EventVisitor {
 
-    /**
-     * Takes one event; {@code event} is valid only during the call.
-     *
-     * @return whether to go on; false ends the read after this event
-     */
+    /** Receives an event that is valid only during this call; returns false to end the read. */
     boolean onEvent(EventView event);
 }

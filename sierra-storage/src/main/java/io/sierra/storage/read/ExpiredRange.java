@@ -13,28 +13,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a copy of a partition's events has to know about a range of sequences beyond the events that
- * a scan shows.
+ * The lost and expired events in a range of a partition, which a scan does not return but a copy of
+ * the partition has to preserve.
  *
- * @param endSequence exclusive end of what was looked at; the range may go on
- * @param lostSequence first one that was lost and has not expired, or {@link #NONE}
- * @param lastVersions of all streams whose last event in the range has expired and may have no
- *     successor, by sequence
+ * @param endSequence exclusive end of the examined part, which may be less than was requested
+ * @param lostSequence the first sequence that is lost and not expired, or {@link #NONE}
+ * @param lastVersions the last version of each stream whose last event in the range has expired and
+ *     may have no successor, sorted by sequence
  */
 public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion> lastVersions) {
-    /** In the place of a sequence. */
+    /** Sentinel for an absent sequence. */
     public static final long NONE = -1;
 
-    /** Places that one read looks at. */
-    private static final int MAX_LOOKS = 100_000;
+    /** Maximum number of index lookups in one read. */
+    private static final int MAX_LOOKUPS = 100_000;
 
-    /** Versions after which a read ends: they fit into a message. */
+    /** A read stops at this many last versions, so that the result fits into one message. */
     private static final int MAX_VERSIONS = 2_000;
 
     /**
-     * A version of a stream whose name may be gone.
+     * The last version of a stream, identified by key because compaction may have removed its name.
      *
-     * @param sequence of its event, or the first one of the gone frame that names it
+     * @param sequence the event's sequence, or the first sequence of the marker frame that lists it
      */
     public record LastVersion(long sequence, StreamKey stream, long version) {}
 
@@ -42,7 +42,7 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
         lastVersions = List.copyOf(lastVersions);
     }
 
-    /** Looks at confirmed sequences, up to an exclusive end at most. */
+    /** Examines the committed sequences from {@code first} to at most {@code end}, exclusive. */
     static ExpiredRange read(
             BucketIndex index, FrameCursor cursor, int partitionId, long first, long end)
             throws IOException {
@@ -50,15 +50,15 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
         FoundEvent found = new FoundEvent();
         long lost = NONE;
         long next = first;
-        for (int looks = 0;
-                next < end && looks < MAX_LOOKS && last.size() < MAX_VERSIONS;
-                looks++) {
+        for (int lookups = 0;
+                next < end && lookups < MAX_LOOKUPS && last.size() < MAX_VERSIONS;
+                lookups++) {
             long indexed = index.lastSequenceUpTo(partitionId, next, found);
             if (indexed < next) {
-                cursor.close(); // its file may be older than the index
+                cursor.close(); // the mapped file may be older than the index
             }
             FrameReader frame = indexed < 0 ? null : cursor.moveToUnlessGone(found.location());
-            if (frame == null && indexed >= 0) { // within a run that begins earlier
+            if (frame == null && indexed >= 0) { // merged into an earlier expired range
                 next = indexed == next ? next + 1 : index.firstSequenceFrom(partitionId, next);
             } else if (frame == null
                     || next < frame.firstSequence()
@@ -69,9 +69,9 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
                 if (frame.kind() == FrameKind.LOST) {
                     lost = lost == NONE ? next : lost;
                 } else if (frame.kind().hasEvents()) {
-                    noteEvents(cursor, next, end, last);
+                    collectFromEvents(cursor, next, end, last);
                 } else if (frame.firstSequence() >= first) {
-                    noteNamed(frame, last);
+                    collectFromMarker(frame, last);
                 }
                 next = frame.endSequence();
             }
@@ -81,7 +81,7 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
         return new ExpiredRange(next < 0 ? end : Math.min(next, end), lost, versions);
     }
 
-    private static void noteEvents(
+    private static void collectFromEvents(
             FrameCursor cursor, long first, long end, Map<StreamKey, LastVersion> last) {
         FrameReader frame = cursor.frame();
         frame.rewindEvents();
@@ -98,10 +98,11 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
         }
     }
 
-    private static void noteNamed(FrameReader gone, Map<StreamKey, LastVersion> last) {
-        for (LostEntries.Versions named : gone.lostVersions()) {
-            StreamKey stream = new StreamKey(named.keyHigh(), named.keyLow());
-            last.put(stream, new LastVersion(gone.firstSequence(), stream, named.firstVersion()));
+    private static void collectFromMarker(FrameReader marker, Map<StreamKey, LastVersion> last) {
+        for (LostEntries.Versions listed : marker.lostVersions()) {
+            StreamKey stream = new StreamKey(listed.keyHigh(), listed.keyLow());
+            last.put(
+                    stream, new LastVersion(marker.firstSequence(), stream, listed.firstVersion()));
         }
     }
 }

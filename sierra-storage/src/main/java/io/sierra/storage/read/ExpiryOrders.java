@@ -14,18 +14,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the orders that let events expire, see {@link Expiry}. */
+/** Creates the tombstones that expire events; see {@link Expiry}. */
 public final class ExpiryOrders {
     private ExpiryOrders() {}
 
     /**
-     * Order for the oldest events of a stream.
+     * Creates a tombstone that trims a stream's events before {@code beforeVersion}.
      *
-     * @param watermark of the stream's partition
-     * @param beforeVersion first one that stays
-     * @param id of the order; null if the store is to choose one
-     * @param user who gives it; null if users have no names
-     * @return null if there is no such event
+     * @param watermark watermark of the stream's partition
+     * @param id event id of the tombstone; null to let the store choose
+     * @param user the requesting user; null if there are no named users
+     * @return the tombstone, or null if there are no such events
      */
     public static @Nullable EraseOrder trim(
             EventReader reader,
@@ -37,7 +36,7 @@ public final class ExpiryOrders {
             @Nullable EventId id,
             @Nullable String user)
             throws IOException {
-        Erasure order =
+        Erasure erasure =
                 beforeVersion <= 0
                         ? null
                         : EraseOrder.find(
@@ -48,16 +47,14 @@ public final class ExpiryOrders {
                                 watermark,
                                 upTo(beforeVersion - 1),
                                 new Expiry.Trim(/* isAll= */ false, /* snapshotsEnd= */ 0));
-        return order == null
+        return erasure == null
                 ? null
-                : EraseOrder.of(order, key, id, user, detailsOf(order, reader, key, watermark));
+                : EraseOrder.of(erasure, key, id, user, detailsOf(erasure, reader, key, watermark));
     }
 
     /**
-     * Order that ends the life of a stream, and takes its snapshots. It may have no events to take:
-     * they may have expired before.
-     *
-     * @return null if there is nothing to end: no event in this life, and no snapshot
+     * Creates a tombstone that ends a stream generation and deletes its snapshots, even if all its
+     * events have already expired. Returns null if the generation has no events and no snapshots.
      */
     public static @Nullable EraseOrder trimAll(
             EventReader reader,
@@ -74,7 +71,7 @@ public final class ExpiryOrders {
             return null;
         }
         Expiry expiry = new Expiry.Trim(/* isAll= */ true, hasSnapshots ? watermark : 0);
-        Erasure left =
+        Erasure remaining =
                 EraseOrder.find(
                         reader,
                         partitionId,
@@ -83,19 +80,19 @@ public final class ExpiryOrders {
                         watermark,
                         upTo(Long.MAX_VALUE),
                         expiry);
-        Erasure order =
+        Erasure erasure =
                 new Erasure(
                         partitionId,
                         0,
                         0,
                         0,
                         streamId,
-                        left == null ? last + 1 : left.firstVersion(),
+                        remaining == null ? last + 1 : remaining.firstVersion(),
                         last,
-                        left == null ? watermark : left.firstSequence(),
-                        left == null ? watermark - 1 : left.lastSequence(),
+                        remaining == null ? watermark : remaining.firstSequence(),
+                        remaining == null ? watermark - 1 : remaining.lastSequence(),
                         expiry);
-        return EraseOrder.of(order, key, id, user, detailsOf(order, reader, key, watermark));
+        return EraseOrder.of(erasure, key, id, user, detailsOf(erasure, reader, key, watermark));
     }
 
     /** Finds the latest timestamp among the events that this trim and earlier ones remove. */
@@ -103,7 +100,7 @@ public final class ExpiryOrders {
             Erasure trim, EventReader reader, PartitionKey key, long watermark) throws IOException {
         TrimDetails history = reader.trimHistory(trim.streamId(), key, watermark);
         long[] latest = {history.latestMillis()};
-        EventVisitor raise =
+        EventVisitor trackLatest =
                 event -> {
                     latest[0] =
                             Math.max(
@@ -111,14 +108,18 @@ public final class ExpiryOrders {
                                     TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()));
                     return true;
                 };
-        // Timestamps usually ascend. After the last event, the selection skips older segments
-        // unread.
+        // Timestamps usually ascend, so start at the last event; the filter then skips old
+        // segments.
         ScanRange rest =
                 new ScanRange(trim.firstVersion(), trim.lastVersion(), /* isBackwards= */ true);
-        long next = reader.scanStream(trim.streamId(), key, rest, /* count= */ 1, watermark, raise);
+        long next =
+                reader.scanStream(
+                        trim.streamId(), key, rest, /* count= */ 1, watermark, trackLatest);
         while (next != ScanRange.NO_MORE) {
             rest = rest.from(next).selecting(new EventSelection(latest[0] + 1, Long.MAX_VALUE));
-            next = reader.scanStream(trim.streamId(), key, rest, Long.MAX_VALUE, watermark, raise);
+            next =
+                    reader.scanStream(
+                            trim.streamId(), key, rest, Long.MAX_VALUE, watermark, trackLatest);
         }
         return new TrimDetails(latest[0], history.previousNumber(), /* isByAge= */ false);
     }
@@ -143,12 +144,11 @@ public final class ExpiryOrders {
     }
 
     /**
-     * Order for the events of all streams with a prefix, to be appended under {@link
-     * Erasure#keyOf}.
+     * Creates a tombstone for all streams with a prefix, to append under {@link Erasure#keyOf}.
      *
      * @param except see {@link Expiry.Prefix}
-     * @param firstSequence 0, or the end of an earlier order for all of these streams
-     * @param endSequence exclusive; of confirmed events
+     * @param firstSequence 0, or the end of an earlier tombstone that covers all these streams
+     * @param endSequence exclusive; must not exceed the watermark
      */
     public static NewEvent prefix(
             int partitionId,
@@ -160,8 +160,8 @@ public final class ExpiryOrders {
     }
 
     /**
-     * The same with the latest timestamp among the events that this tombstone and earlier ones for
-     * the prefix remove.
+     * Creates a prefix tombstone that also records {@code latestMillis}, the latest timestamp among
+     * the events that it and earlier tombstones for the prefix remove.
      */
     public static NewEvent prefix(
             int partitionId,
@@ -170,7 +170,7 @@ public final class ExpiryOrders {
             long firstSequence,
             long endSequence,
             long latestMillis) {
-        Erasure order =
+        Erasure erasure =
                 new Erasure(
                         partitionId,
                         0,
@@ -183,7 +183,7 @@ public final class ExpiryOrders {
                         endSequence - 1,
                         new Expiry.Prefix(prefix, except));
         return EraseOrder.of(
-                        order,
+                        erasure,
                         Erasure.keyOf(partitionId),
                         /* id= */ null,
                         /* user= */ null,

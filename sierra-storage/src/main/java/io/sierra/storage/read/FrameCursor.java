@@ -22,22 +22,22 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes from frame to frame of one bucket and shows their events. Keeps the segment it stands in
- * mapped until it is closed or moves to another one. For one read on one thread.
+ * A cursor over a bucket's frames, and a view of the current event with tombstones applied. It
+ * keeps the current segment mapped until it is closed or leaves the segment. Not thread-safe.
  */
 public final class FrameCursor implements EventView, AutoCloseable {
-    private static final int TOUCHED_AT_ONCE = 16;
+    private static final int PREFETCH_BATCH = 16;
 
-    /** Length read of each frame: its header and a short event. */
+    /** Bytes prefetched of each frame: its header and a short event. */
     static final int TOUCHED_BYTES = 256;
 
     private static final byte[] ERASED_NAME = Erasure.ERASED_NAME.getBytes(StandardCharsets.UTF_8);
 
     private final DataFileCache files;
     private final Erasures erasures;
-    private final LongConsumer onDamagedFrame;
+    private final LongConsumer onCorruptFrame;
     private final ArchivedFrames archived;
-    private final boolean isOfWriter;
+    private final boolean isWriter;
 
     /** Trims at or above this sequence are ignored. */
     private long watermark = Long.MAX_VALUE;
@@ -45,59 +45,59 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
 
-    /** Whether the segment is archived, so that no page may be read before it is fetched. */
+    /** True if the segment is in cold storage, so its pages must be fetched before use. */
     private boolean isInArchive;
 
-    /** Pieces of the segment's file if it is packed. */
+    /** The extent table of the current segment, if its file is packed. */
     private @Nullable PackedTable pieces;
 
-    /** Number of the piece that the reader has. */
+    /** Index of the packed piece that the frame reader currently wraps. */
     private int piece;
 
     /**
-     * Place of the event that was last judged; -1 if none was. Whoever shows an event asks several
-     * times, and must get one answer though it may be erased meanwhile.
+     * File offset of the event whose tombstone state is cached, or -1. Callers query an event
+     * several times, and must get consistent answers even if it is erased in between.
      */
-    private long judgedPlace = -1;
+    private long resolvedOffset = -1;
 
-    private boolean isJudgedErased;
-    private boolean isJudgedExpired;
+    private boolean resolvedErased;
+    private boolean resolvedExpired;
 
-    /** Result that is not used; without it, nothing would have to be read. */
+    /** Stores the prefetched bytes, so that the JIT compiler cannot eliminate the reads. */
     @SuppressWarnings("unused")
     private int touched;
 
     /**
-     * A cursor over the frames of a bucket. It stands nowhere until {@link #moveTo}.
+     * Creates a cursor, which has no position until {@link #moveTo}.
      *
-     * @param erasures whose events nobody gets to see, though they may be in the files
-     * @param onDamagedFrame is told the {@link FrameLocation} of a frame that is not as written
-     * @param isOfWriter whether it is for the bucket's thread, which waits for no archived frame
+     * @param erasures tombstones, which hide events that may still be in the files
+     * @param onCorruptFrame receives the {@link FrameLocation} of each corrupt frame
+     * @param isWriter true for the bucket thread, which must not wait for cold storage
      */
     FrameCursor(
             DataFileCache files,
             Erasures erasures,
-            LongConsumer onDamagedFrame,
+            LongConsumer onCorruptFrame,
             ArchivedFrames archived,
-            boolean isOfWriter) {
+            boolean isWriter) {
         this.files = files;
         this.erasures = erasures;
-        this.onDamagedFrame = onDamagedFrame;
+        this.onCorruptFrame = onCorruptFrame;
         this.archived = archived;
-        this.isOfWriter = isOfWriter;
+        this.isWriter = isWriter;
     }
 
-    /** Shows one partition as of a watermark: a later trim does not hide events. */
+    /** Makes the cursor ignore trims at or above a partition's watermark. */
     FrameCursor asOf(long partitionWatermark) {
         watermark = partitionWatermark;
         return this;
     }
 
     /**
-     * Moves before the first event of the frame at this {@link FrameLocation}; stays where it is,
-     * event included, if it stands there already.
+     * Moves before the first event of the frame at a {@link FrameLocation}. If the cursor is
+     * already on that frame, it keeps its current event.
      *
-     * @throws CorruptSegmentException if the frame is not as written
+     * @throws CorruptSegmentException if the frame is corrupt
      */
     public FrameReader moveTo(long location) throws IOException {
         FrameReader reader = moveToUnlessGone(location);
@@ -112,12 +112,11 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /**
-     * The same for a place from an index, which may be older than the segment's file.
-     *
-     * @return null if the frame has expired, and is part of a run that begins elsewhere
+     * Like {@link #moveTo(long)}, for a location from a possibly stale index. Returns null if
+     * compaction has merged the frame into an expired range that starts elsewhere.
      */
     public @Nullable FrameReader moveToUnlessGone(long location) throws IOException {
-        if (isOfWriter) {
+        if (isWriter) {
             archived.requireAtHand(location);
         }
         try {
@@ -129,8 +128,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
                     ? null
                     : reader;
         } catch (CorruptSegmentException e) {
-            close(); // else the next move to the same place would do nothing
-            onDamagedFrame.accept(location);
+            close(); // or the next move to this location would skip verification
+            onCorruptFrame.accept(location);
             throw e;
         }
     }
@@ -142,7 +141,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         } else if (reader.fileOffset() == fileOffset) {
             return reader;
         } else if (Objects.requireNonNull(lease).isOutdated()) {
-            reader = openSegment(segmentNumber); // the old file may have what is erased since
+            reader = openSegment(segmentNumber); // the old file may contain erased data
         }
         if (!moveToPiece(reader, fileOffset)) {
             return null;
@@ -156,7 +155,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
     }
 
-    /** Returns false, and does not move, if a packed file leaves the place out. */
+    /** Selects the piece that holds an offset; returns false if the packed file omits it. */
     private boolean moveToPiece(FrameReader reader, long fileOffset) {
         PackedTable table = pieces;
         if (table == null) {
@@ -170,19 +169,15 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
         if (wanted != piece && wanted >= 0) {
             MemorySegment file = Objects.requireNonNull(lease).segment();
-            long place = table.placeOf(wanted);
+            long position = table.placeOf(wanted);
             reader.wrapPiece(
-                    file.asSlice(place, table.endOf(wanted) - place), table.startOf(wanted));
+                    file.asSlice(position, table.endOf(wanted) - position), table.startOf(wanted));
             piece = wanted;
         }
         return true;
     }
 
-    /**
-     * Whether an event has expired. The cursor stands anywhere afterwards.
-     *
-     * @param location that the index has for it
-     */
+    /** Returns true if the event at an indexed location has expired. Moves the cursor. */
     boolean isExpiredAt(long location, StreamId streamId, long version) throws IOException {
         FrameReader event = moveToUnlessGone(location);
         if (event == null || event.kind() == FrameKind.GONE) {
@@ -198,18 +193,15 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /**
-     * Reads the beginnings of the next frames in the segment of the first of them. The processor
-     * then waits for the memory of all of them at once and not at each {@link #moveTo}: first for
-     * one cache line of each, then for the next one of each. To be called before each move; acts at
-     * every {@value #TOUCHED_AT_ONCE}th. Uses no {@link TouchList}: it would be made for each scan,
-     * and all places are of one length.
+     * Prefetches the start of the upcoming frames in one segment, so that their cache misses
+     * overlap. Call before each move; it acts on every {@value #PREFETCH_BATCH}th call. Avoids a
+     * {@link TouchList}, which each scan would have to allocate, since all ranges are equally long.
      *
-     * @param locations of frames that will be moved to, {@code count} of them
-     * @param next index of the next one
+     * @param next index of the next frame among the first {@code count} of {@code locations}
      */
     void touch(long[] locations, int next, int count) throws IOException {
-        int end = Math.min(next + TOUCHED_AT_ONCE, count);
-        if (next % TOUCHED_AT_ONCE != 0 || end - next < 2) {
+        int end = Math.min(next + PREFETCH_BATCH, count);
+        if (next % PREFETCH_BATCH != 0 || end - next < 2) {
             return;
         }
         int segmentNumber = FrameLocation.segmentNumber(locations[next]);
@@ -220,12 +212,12 @@ public final class FrameCursor implements EventView, AutoCloseable {
             return;
         }
         MemorySegment data = Objects.requireNonNull(lease).segment();
-        MappedPages.throwPendingError(); // of the look-up of the locations
+        MappedPages.throwPendingError(); // do not swallow an error of the index lookup
         try {
             touched = sumOfLines(data, segmentNumber, locations, next, end);
             MappedPages.throwPendingError();
         } catch (InternalError _) {
-            return; // the move to the unreadable frame reports it
+            return; // moving to the unreadable frame will report it
         }
     }
 
@@ -244,7 +236,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         return sum;
     }
 
-    /** Maps the segment again: the open one grows, and the frame may be after the old end. */
+    /** Remaps the segment and retries, because the open segment may have grown past the mapping. */
     private @Nullable FrameReader moveInGrownFile(
             int segmentNumber, long fileOffset, long mappedBefore, CorruptSegmentException failure)
             throws IOException {
@@ -268,7 +260,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         close();
         isInArchive = archived.areIn(segmentNumber);
         if (isInArchive) {
-            SharedThreads.requireNone();
+            SharedThreads.requireDedicatedThread();
         }
         DataFile file = files.of(segmentNumber);
         MappingCache.Lease newLease = file.mapped().acquire();
@@ -280,12 +272,12 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
         pieces = newLease.pieces();
         piece = -1;
-        judgedPlace = -1;
+        resolvedOffset = -1;
         frame = reader;
         return reader;
     }
 
-    /** Releases the segment. The cursor may move again. */
+    /** Releases the current segment. The cursor can still be moved afterwards. */
     @Override
     public void close() {
         MappingCache.Lease held = lease;
@@ -304,7 +296,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         return reader;
     }
 
-    /** The segment that it stands in, for people. */
+    /** Returns the name of the current segment's file, for use in messages. */
     String description() {
         return files.of(frame().segment().segmentNumber()).description();
     }
@@ -366,23 +358,23 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     @Override
     public boolean isErased() {
-        judge();
-        return isJudgedErased;
+        resolveTombstones();
+        return resolvedErased;
     }
 
-    /** Whether the event has expired: nobody may see it. */
+    /** Returns true if the current event has expired, and must not be shown to readers. */
     public boolean isExpired() {
-        judge();
-        return isJudgedExpired;
+        resolveTombstones();
+        return resolvedExpired;
     }
 
-    private void judge() {
+    private void resolveTombstones() {
         FrameReader event = frame();
-        long place = event.eventFileOffset();
-        if (place != judgedPlace) {
-            isJudgedExpired = event.isExpired() || erasures.expire(event, watermark);
-            isJudgedErased = isJudgedExpired || event.isErased() || erasures.erase(event);
-            judgedPlace = place;
+        long position = event.eventFileOffset();
+        if (position != resolvedOffset) {
+            resolvedExpired = event.isExpired() || erasures.expire(event, watermark);
+            resolvedErased = resolvedExpired || event.isErased() || erasures.erase(event);
+            resolvedOffset = position;
         }
     }
 

@@ -5,28 +5,21 @@ import io.sierra.storage.index.TouchList;
 import io.sierra.storage.io.MappingCache.Lease;
 import java.io.IOException;
 
-/**
- * Reads the beginnings of frames of any kind, so that they are in the processor's caches when the
- * frames are read.
- */
+/** Loads the first bytes of a batch of frames, in any segments, into the CPU caches. */
 final class FramePrefetcher implements AutoCloseable {
-    /** Most segments leased at once; more would evict each other, and are left out. */
+    /** Maximum number of segments leased at once, since more would evict each other. */
     private static final int MAX_SEGMENTS = 32;
 
     private final DataFileCache files;
-    private final TouchList places;
+    private final TouchList touchList;
     private final Lease[] leases = new Lease[MAX_SEGMENTS];
     private final int[] segmentNumbers = new int[MAX_SEGMENTS];
     private int count;
 
-    /**
-     * No frames yet.
-     *
-     * @param places an empty list, which is empty again in the end
-     */
-    FramePrefetcher(DataFileCache files, TouchList places) {
+    /** Creates a prefetcher that borrows an empty list, and leaves it empty on close. */
+    FramePrefetcher(DataFileCache files, TouchList touchList) {
         this.files = files;
-        this.places = places;
+        this.touchList = touchList;
     }
 
     void add(long location) throws IOException {
@@ -44,16 +37,16 @@ final class FramePrefetcher implements AutoCloseable {
             count++;
         }
         long start = FrameLocation.fileOffset(location);
-        places.add(leases[held].segment(), start, start + FrameCursor.TOUCHED_BYTES);
+        touchList.add(leases[held].segment(), start, start + FrameCursor.TOUCHED_BYTES);
     }
 
     void touch() {
-        places.touch();
+        touchList.touch();
     }
 
     @Override
     public void close() {
-        places.clear();
+        touchList.clear();
         for (int i = 0; i < count; i++) {
             leases[i].close();
         }

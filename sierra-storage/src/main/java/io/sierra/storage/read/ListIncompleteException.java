@@ -2,14 +2,13 @@ package io.sierra.storage.read;
 
 import java.io.IOException;
 
-/** The streams of a bucket cannot be listed yet: some of its segments have not been read. */
+/** Thrown when streams cannot be listed because a bucket's catalogue is still being built. */
 public final class ListIncompleteException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final int bucketId;
     private final int segmentsLeft;
 
-    /** Tells how many sealed segments are left. */
     public ListIncompleteException(int bucketId, int segmentsLeft) {
         super(
                 "the stream list of bucket %d is being built: %d segments are left"
@@ -22,7 +21,7 @@ public final class ListIncompleteException extends IOException {
         return bucketId;
     }
 
-    /** Number of segments to be read; 0 if the list is only being written. */
+    /** Returns the number of segments still to be scanned; 0 if only writing remains. */
     public int segmentsLeft() {
         return segmentsLeft;
     }

@@ -4,11 +4,10 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 
 /**
- * A stream as lists show it.
+ * One entry of a stream listing.
  *
- * @param lastVersion of its last event
- * @param lastNanos time of that event since the Unix epoch
- * @param events number of those that are there: versions may have gaps
+ * @param lastNanos timestamp of the stream's last event, since the Unix epoch
+ * @param events number of remaining events, which may be less than {@code lastVersion + 1}
  */
 public record ListedStream(
         StreamId streamId,
@@ -17,7 +16,7 @@ public record ListedStream(
         long lastVersion,
         long lastNanos,
         long events) {
-    /** A stream without gaps. */
+    /** Creates the entry of a stream that still has all its versions. */
     public ListedStream(
             StreamId streamId,
             PartitionKey partitionKey,

@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.util.function.BooleanSupplier;
 
 /**
- * Ends reads that nobody waits for any more. A long read asks between its parts, through however
- * many readers it has come. Its thread must not be interrupted: that would close files for all.
+ * Cooperative cancellation of long reads, through a scoped value that they poll between pages.
+ * Interrupts cannot be used, because they would close files for all threads.
  */
 public final class LongRead {
     private static final ScopedValue<BooleanSupplier> IS_ABANDONED = ScopedValue.newInstance();
 
     private LongRead() {}
 
-    /** End of a read that nobody waits for. */
+    /** Thrown to end a read whose client no longer waits for the result. */
     public static final class AbandonedException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -21,22 +21,22 @@ public final class LongRead {
         }
     }
 
-    /** Carries a read out on this thread; if it is long, it ends once it is abandoned. */
+    /** Runs a read on this thread, with a condition that cancels the read if it takes long. */
     public static void run(BooleanSupplier isAbandoned, Runnable read) {
         ScopedValue.where(IS_ABANDONED, isAbandoned).run(read);
     }
 
-    /** Whether this thread may spend long on one read: it holds up no others. */
+    /** Returns true if this thread can run a long read without delaying other reads. */
     public static boolean hasOwnThread() {
         return Thread.currentThread().isVirtual() || IS_ABANDONED.isBound();
     }
 
-    /** Whether nobody waits for the read of this thread; never outside of {@link #run}. */
+    /** Returns true if this thread's read has been cancelled; false outside of {@link #run}. */
     public static boolean isAbandoned() {
         return IS_ABANDONED.isBound() && IS_ABANDONED.get().getAsBoolean();
     }
 
-    /** Throws if the read of this thread {@link #isAbandoned}. */
+    /** Throws if this thread's read {@link #isAbandoned}. */
     public static void requireWanted() throws AbandonedException {
         if (isAbandoned()) {
             throw new AbandonedException();

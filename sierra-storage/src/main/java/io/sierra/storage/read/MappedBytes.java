@@ -6,11 +6,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 
-/**
- * Bytes of a mapped file, which stays mapped until they are closed.
- *
- * @param lease of that file, closed with them
- */
+/** A slice of a mapped file, which keeps the file's lease until it is closed. */
 record MappedBytes(MappingCache.Lease lease, MemorySegment bytes) implements StoredBytes {
     @Override
     public int lengthBytes() {

@@ -2,18 +2,13 @@ package io.sierra.storage.read;
 
 import java.io.IOException;
 
-/** A read needs a partition that is not served yet, because its bucket is loading. */
+/** Thrown when a read needs a partition whose bucket is still loading its indexes. */
 public final class PartitionLoadingException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final int bucketId;
     private final int percent;
 
-    /**
-     * Says that a read would need a partition of this bucket.
-     *
-     * @param percent done of the loading, 0 to 99
-     */
     public PartitionLoadingException(int bucketId, int percent) {
         super(
                 "partitions of bucket %d are loading: missing indexes are being rebuilt, %d %% done"
@@ -26,7 +21,7 @@ public final class PartitionLoadingException extends IOException {
         return bucketId;
     }
 
-    /** Percentage of the loading that is done, 0 to 99. */
+    /** Returns the loading progress, from 0 to 99. */
     public int percent() {
         return percent;
     }

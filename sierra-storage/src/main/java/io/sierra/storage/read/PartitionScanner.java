@@ -5,7 +5,7 @@ import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 
-/** Goes through the events of a partition. */
+/** Scans the events of a partition. */
 final class PartitionScanner extends EventScanner {
     private final BucketIndex index;
     private final int partitionId;
@@ -28,8 +28,8 @@ final class PartitionScanner extends EventScanner {
     }
 
     @Override
-    long moveTo(long place, long wanted) throws IOException {
-        FrameReader frame = cursor.moveToUnlessGone(place);
+    long moveTo(long location, long wanted) throws IOException {
+        FrameReader frame = cursor.moveToUnlessGone(location);
         if (frame == null) {
             return after(wanted);
         }
@@ -52,16 +52,16 @@ final class PartitionScanner extends EventScanner {
         return index.lastSequenceUpTo(partitionId, wanted, found);
     }
 
-    /** Passes a hole: the index has its first sequence, which leads to the frame of them all. */
+    /** Skips a lost or expired range, whose first sequence is indexed and points to its marker. */
     @Override
-    long behindMissing(long missing) throws IOException {
+    long skipMissing(long missing) throws IOException {
         FoundEvent found = new FoundEvent();
         long before = lastUpTo(missing, found);
 
         if (before >= 0) {
-            cursor.close(); // its file may be older than the index
+            cursor.close(); // the mapped file may be older than the index
             FrameReader frame = cursor.moveToUnlessGone(found.location());
-            if (frame == null) { // the run has joined an earlier one
+            if (frame == null) { // merged into an earlier expired range
                 return isBackwards() ? before - 1 : index.firstSequenceFrom(partitionId, missing);
             }
             if (isLost(frame, partitionId, missing)) {
@@ -80,7 +80,7 @@ final class PartitionScanner extends EventScanner {
         return isBackwards() ? lost.firstSequence() - 1 : lost.endSequence();
     }
 
-    /** Whether a frame says that a sequence is lost for good, or gone. */
+    /** Returns true if the frame marks the sequence as lost or expired. */
     static boolean isLost(FrameReader frame, int partitionId, long sequence) {
         return frame.kind().isHole()
                 && frame.partitionId() == partitionId

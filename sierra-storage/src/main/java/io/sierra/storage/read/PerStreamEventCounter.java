@@ -4,30 +4,26 @@ import io.sierra.protocol.event.EventGrouping;
 import java.io.IOException;
 
 /**
- * Counts events one stream after the other. The time grows with the number of streams, and to group
- * the events means to read them: this is for requests about a part of the streams.
+ * Counts events by listing the streams, and reads their events if the count is grouped. The cost
+ * grows with the number of streams, so this is meant for counts with a prefix.
  */
 final class PerStreamEventCounter {
-    /** Streams that are listed at once: more than each bucket gives, so that none lists in vain. */
+    /** Page size for listing. Exceeds what the buckets return, so that no results are discarded. */
     private static final int PAGE_STREAMS = 50_000;
 
-    /** Most events that are read to be grouped. */
+    /** Maximum number of events that a grouped count reads. */
     private static final long MAX_READ = 1_000_000;
 
-    /** Events that are read even for a client that has closed its side: it may still listen. */
-    private static final long ALWAYS_READ = 1_000;
+    /** Events read before honouring a cancellation: a half-closed client may still listen. */
+    private static final long MIN_READ_BEFORE_CANCEL = 1_000;
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] FROM_START = {};
 
     private final EventReader reader;
     private final long[] watermarks;
     private long eventsRead;
 
-    /**
-     * Counts what this reader shows.
-     *
-     * @param watermarks of all partitions, by their id; 0 if its streams are not wanted
-     */
+    /** Creates a counter. {@code watermarks} is indexed by partition id; 0 excludes a partition. */
     PerStreamEventCounter(EventReader reader, long[] watermarks) {
         this.reader = reader;
         this.watermarks = watermarks;
@@ -43,7 +39,7 @@ final class PerStreamEventCounter {
             }
         }
         EventTally tally = new EventTally();
-        StreamRange rest = new StreamRange(prefix, NOTHING);
+        StreamRange rest = new StreamRange(prefix, FROM_START);
         boolean hasMore = true;
         while (hasMore) {
             StreamPage page = reader.listStreams(rest, PAGE_STREAMS, watermarks);
@@ -59,7 +55,7 @@ final class PerStreamEventCounter {
         return tally.counts();
     }
 
-    /** Groups the events of a stream; returns their number. */
+    /** Adds a stream's events to their groups, and returns the number of events. */
     private long read(ListedStream stream, EventGrouping by, EventTally tally) throws IOException {
         long before = eventsRead;
         var _ =
@@ -73,9 +69,9 @@ final class PerStreamEventCounter {
                         event -> {
                             eventsRead++;
                             add(event, by, tally);
-                            return eventsRead <= ALWAYS_READ || !LongRead.isAbandoned();
+                            return eventsRead <= MIN_READ_BEFORE_CANCEL || !LongRead.isAbandoned();
                         });
-        if (eventsRead > ALWAYS_READ) {
+        if (eventsRead > MIN_READ_BEFORE_CANCEL) {
             LongRead.requireWanted();
         }
         return eventsRead - before;

@@ -5,11 +5,9 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 
 /**
- * Announced reads, which will be made one after the other. {@link #fetch} lets the processor wait
- * for the memory of all of them at once, which in a store that is larger than its caches takes a
- * fraction of the time. It is a hint; each read does the same without. For one thread.
- *
- * <p>The results are kept until the next read is announced, see {@link #hint}.
+ * Prefetches for a batch of upcoming reads. {@link #fetch} overlaps their cache misses, which is
+ * much faster in a store that exceeds the CPU caches. Reads give the same results without it. Not
+ * thread-safe. Each {@link #hint} stays available until the next read is announced.
  */
 public interface ReadAhead {
     ReadAhead NOTHING =
@@ -48,13 +46,9 @@ public interface ReadAhead {
     /** Announces a call of {@link EventReader#scanPartition}. */
     void scanPartition(int partitionId, long firstSequence);
 
-    /** Fetches what these reads need. May wait for the disk; never fails. */
+    /** Prefetches the data for the announced reads. May block on disk, but never throws. */
     void fetch();
 
-    /**
-     * Result of the last {@link #fetch} for a read.
-     *
-     * @param n 0 for the read that was announced first before that fetch
-     */
+    /** Returns the last {@link #fetch}'s result for the {@code n}th announced read, from 0. */
     ReadHint hint(int n);
 }

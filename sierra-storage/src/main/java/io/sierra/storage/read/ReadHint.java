@@ -4,15 +4,15 @@ import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.Prefetch;
 
 /**
- * Result of a look-up ahead of a read or an append, which then does not repeat it. A read's
- * watermark must have been fixed before.
+ * The result of a prefetched index lookup, which saves a read or append from repeating the lookup.
+ * A read must obtain its watermark before the prefetch.
  *
- * @param known whether it was looked up; if not, the rest says nothing
- * @param number version that was found, -1 if there is none; for an event always -1
- * @param location of the frame, or {@link FrameLocation#NONE} if there is none in the bucket that
- *     was asked. For an event it is the newest place where it may be
- * @param hasDefaultPartitionKey as {@link io.sierra.storage.index.FoundEvent} tells it
- * @param isSealed as that tells it, too
+ * @param known false if no lookup was made, in which case the other fields are meaningless
+ * @param number the version found, or -1; always -1 for a lookup by event id
+ * @param location the frame's location (for an id, the newest candidate), or {@link
+ *     FrameLocation#NONE} if the searched bucket has none
+ * @param hasDefaultPartitionKey as in {@link io.sierra.storage.index.FoundEvent}
+ * @param isSealed as in {@link io.sierra.storage.index.FoundEvent}
  */
 public record ReadHint(
         boolean known,
@@ -20,14 +20,14 @@ public record ReadHint(
         long location,
         boolean hasDefaultPartitionKey,
         boolean isSealed) {
-    /** Nothing was looked up. */
+    /** The hint for a read that was not prefetched. */
     public static final ReadHint NONE = new ReadHint(false, -1, FrameLocation.NONE, false, false);
 
-    /** It was looked up, and nothing is there. */
+    /** The hint for a lookup that found nothing. */
     public static final ReadHint NOTHING_THERE =
             new ReadHint(true, -1, FrameLocation.NONE, false, false);
 
-    /** Result of the {@code n}th look-up. */
+    /** Returns the result of the {@code n}th lookup of a prefetch. */
     public static ReadHint of(Prefetch fetched, int n) {
         return fetched.isLookedUp(n)
                 ? new ReadHint(
@@ -39,12 +39,12 @@ public record ReadHint(
                 : NONE;
     }
 
-    /** Whether there is a place to look at. */
+    /** Returns true if the lookup found a frame location. */
     boolean leadsToFrame() {
         return known && location != FrameLocation.NONE;
     }
 
-    /** Whether the bucket that was asked has nothing. */
+    /** Returns true if the lookup was made and found nothing in the searched bucket. */
     public boolean saysNothingIsThere() {
         return known && location == FrameLocation.NONE;
     }

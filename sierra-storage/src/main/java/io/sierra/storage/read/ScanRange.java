@@ -3,22 +3,22 @@ package io.sierra.storage.read;
 import io.sierra.protocol.event.EventSelection;
 
 /**
- * Wanted events of a stream or a partition, and their order.
+ * The range, direction and filter of a stream or partition scan.
  *
- * @param first smallest version or sequence, inclusive
- * @param last largest one, inclusive; there are none if it is less than the first
- * @param isBackwards from the last down to the first
- * @param selection which events of these are wanted. If that is not every event, a scan looks at a
- *     limited number, so that it may end before it has found as many as it should
+ * @param first lowest version or sequence, inclusive
+ * @param last highest version or sequence, inclusive; the range is empty if below {@code first}
+ * @param isBackwards true to scan from {@code last} down to {@code first}
+ * @param selection the filter; a filtered scan examines a limited number of events, and so may
+ *     return a short page
  */
 public record ScanRange(long first, long last, boolean isBackwards, EventSelection selection) {
-    /** Result of a scan if the range has no more events. */
+    /** Returned by a scan when the range has no more events. */
     public static final long NO_MORE = -1;
 
-    /** Most events that are looked at for a page if not all of them are wanted. */
+    /** Maximum number of events that a filtered scan examines for one page. */
     public static final int MAX_LOOKED_AT = 10_000;
 
-    /** All events with these numbers. */
+    /** Creates a range without a filter. */
     public ScanRange(long first, long last, boolean isBackwards) {
         this(first, last, isBackwards, EventSelection.ALL);
     }
@@ -27,19 +27,19 @@ public record ScanRange(long first, long last, boolean isBackwards, EventSelecti
         return first <= number && number <= last;
     }
 
-    /** Rest of the range from one of its numbers on, in its direction. */
+    /** Returns the remainder of this range from {@code next} on, in scan direction. */
     public ScanRange from(long next) {
         return isBackwards
                 ? new ScanRange(first, next, isBackwards, selection)
                 : new ScanRange(next, last, isBackwards, selection);
     }
 
-    /** The same range with another selection. */
+    /** Returns a copy with another filter. */
     public ScanRange selecting(EventSelection newSelection) {
         return new ScanRange(first, last, isBackwards, newSelection);
     }
 
-    /** The same range without numbers above this one. */
+    /** Returns this range, limited to the numbers at or below {@code newLast}. */
     ScanRange upTo(long newLast) {
         return last <= newLast ? this : new ScanRange(first, newLast, isBackwards, selection);
     }

@@ -6,34 +6,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Time ranges of the events in the sealed segments of a bucket, so that a search for a time need
- * not read all of them. Most are known: they are found out in the background after a segment was
- * sealed. May be used from any thread.
+ * The event time range of each sealed segment, so that a search by time can skip segments. A range
+ * is computed in the background after its segment is sealed. Thread-safe.
  *
- * <p>Clients may choose the time of an event, so neither events nor segments are in the order of
- * their times.
+ * <p>Clients may choose timestamps, so neither events nor segments are sorted by time.
  */
 public final class SegmentTimes {
     private static final int FIRST_CAPACITY = 16;
 
-    /** By segment number. Ranges are immutable, so every thread sees all of one. */
+    /** Indexed by segment number. The ranges are immutable, and so safely published. */
     @Published private volatile @Nullable Range[] ranges = {};
 
-    /**
-     * Times of events since the Unix epoch.
-     *
-     * @param firstNanos of the earliest event
-     * @param lastNanos of the latest event, inclusive; less than the first if there is none
-     */
+    /** An inclusive range of timestamps since the Unix epoch; empty if last is below first. */
     public record Range(long firstNanos, long lastNanos) {
 
-        /** Whether an event may be of a time from the first to the last of these, inclusive. */
+        /** Returns true if this range overlaps the given inclusive range. */
         public boolean overlaps(long fromNanos, long toNanos) {
             return firstNanos <= toNanos && fromNanos <= lastNanos;
         }
     }
 
-    /** Times of a segment; empty if they are not known, as those of the open one. */
+    /** Returns a segment's time range; empty if it is unknown, as for the open segment. */
     public Optional<Range> of(int segmentNumber) {
         @Nullable Range[] known = ranges;
         return 0 <= segmentNumber && segmentNumber < known.length
@@ -41,7 +34,6 @@ public final class SegmentTimes {
                 : Optional.empty();
     }
 
-    /** Notes the times of a sealed segment. */
     public synchronized void set(int segmentNumber, Range range) {
         @Nullable Range[] known = ranges;
         if (segmentNumber >= known.length) {

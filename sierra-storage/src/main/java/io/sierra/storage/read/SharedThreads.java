@@ -9,12 +9,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps threads that serve many readers out of the archive, which may be slow or hang. A read that
- * needs it ends there, and goes on in {@linkplain #newArchiveThreads threads for the archive}. So
- * does one that has to pass very many expired events.
+ * Keeps shared reader threads from blocking on cold storage, which may be slow or hang. A read that
+ * needs cold storage, or has to skip very many expired events, aborts and is continued on the
+ * {@linkplain #newArchiveThreads cold storage threads}.
  */
 public final class SharedThreads {
-    /** Reads of one kind that wait for the archive at a time. */
+    /** Maximum number of threads in one cold storage pool. */
     private static final int ARCHIVE_THREADS = 16;
 
     private static final long IDLE_SECONDS = 10;
@@ -23,7 +23,7 @@ public final class SharedThreads {
 
     private SharedThreads() {}
 
-    /** A read has come to an archived segment. Its visitor may have seen events before that. */
+    /** Aborts a read that reached cold storage. Its visitor may already have received events. */
     public static final class InArchiveException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -31,36 +31,36 @@ public final class SharedThreads {
             super("the read requires cold storage");
         }
 
-        /** Omits the stack trace: this is no failure. */
+        /** Omits the stack trace, because this exception is control flow. */
         @Override
         public synchronized Throwable fillInStackTrace() {
             return this;
         }
     }
 
-    /** Runs work whose reads end with an {@link InArchiveException} before the archive. */
+    /** Runs work whose reads throw {@link InArchiveException} instead of using cold storage. */
     public static void run(Runnable work) {
         SHARED.run(work);
     }
 
-    /** The same for work with a result. */
+    /** Like {@link #run}, for work that returns a result. */
     public static <T extends @Nullable Object, X extends Throwable> T call(
             ScopedValue.CallableOp<T, X> work) throws X {
         return SHARED.call(work);
     }
 
-    /** To be called before an archived segment is read, or other work that may take as long. */
-    static void requireNone() throws InArchiveException {
+    /** Throws on a shared thread. Call before reading cold storage or doing similarly slow work. */
+    static void requireDedicatedThread() throws InArchiveException {
         if (IS_SHARED.isBound()) {
             throw new InArchiveException();
         }
     }
 
     /**
-     * Threads that exist only while they have work. They are not virtual: a wait for a page of a
-     * mapped file would keep the carrier from all other virtual threads.
+     * Creates a pool for cold storage reads, whose idle threads exit. It uses platform threads,
+     * because a page fault in a mapped file would pin a virtual thread's carrier.
      *
-     * @param maxWaiting tasks; further ones are rejected
+     * @param maxWaiting queue capacity; further tasks are rejected
      */
     public static ExecutorService newArchiveThreads(ThreadFactory factory, int maxWaiting) {
         ThreadPoolExecutor threads =

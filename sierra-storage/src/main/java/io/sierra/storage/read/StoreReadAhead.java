@@ -9,19 +9,19 @@ import io.sierra.storage.read.StoreReader.BucketReaders;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Sorts reads by bucket, and remembers the order in which they were announced. */
+/** Groups announced reads into one prefetch batch per bucket, and remembers their order. */
 final class StoreReadAhead implements ReadAhead {
-    /** Most reads that are announced at once; a reader gains nothing from more. */
+    /** Maximum number of reads in one batch; larger batches are no faster. */
     private static final int MAX_READS = 32;
 
     private final Partitioning partitioning;
     private final BucketReaders buckets;
     private final @Nullable Prefetch[] byBucket;
 
-    /** By the order in which they were announced: bucket, and place in its prefetch. */
+    /** For each announced read, its bucket and its index in that bucket's batch. */
     private final int[] bucketIds = new int[MAX_READS];
 
-    private final int[] places = new int[MAX_READS];
+    private final int[] batchIndexes = new int[MAX_READS];
     private int count;
     private boolean fetched;
 
@@ -33,7 +33,7 @@ final class StoreReadAhead implements ReadAhead {
 
     @Override
     public void get(EventId id) {
-        of(partitioning.partitionNamedBy(id))
+        batchFor(partitioning.partitionNamedBy(id))
                 .addEvent(id.mostSignificantBits(), id.leastSignificantBits());
     }
 
@@ -41,24 +41,24 @@ final class StoreReadAhead implements ReadAhead {
     public void streamVersion(StreamId streamId, PartitionKey partitionKey) {
         int partitionId = partitioning.partitionOf(partitionKey);
         StreamKey stream = StreamKey.of(streamId, partitionId);
-        of(partitionId).addStreamEnd(stream.high(), stream.low());
+        batchFor(partitionId).addStreamEnd(stream.high(), stream.low());
     }
 
     @Override
     public void scanStream(StreamId streamId, PartitionKey partitionKey, long firstVersion) {
         int partitionId = partitioning.partitionOf(partitionKey);
         StreamKey stream = StreamKey.of(streamId, partitionId);
-        of(partitionId).addStream(stream.high(), stream.low(), firstVersion);
+        batchFor(partitionId).addStream(stream.high(), stream.low(), firstVersion);
     }
 
     @Override
     public void scanPartition(int partitionId, long firstSequence) {
-        of(partitionId).addPartition(partitionId, firstSequence);
+        batchFor(partitionId).addPartition(partitionId, firstSequence);
     }
 
-    private Prefetch of(int partitionId) {
+    private Prefetch batchFor(int partitionId) {
         if (fetched) {
-            forget();
+            reset();
         }
         int bucketId = partitioning.bucketOf(partitionId);
         Prefetch prefetch = byBucket[bucketId];
@@ -68,13 +68,13 @@ final class StoreReadAhead implements ReadAhead {
         }
         if (count < MAX_READS) {
             bucketIds[count] = bucketId;
-            places[count] = prefetch.count();
+            batchIndexes[count] = prefetch.count();
             count++;
         }
         return prefetch;
     }
 
-    private void forget() {
+    private void reset() {
         for (Prefetch prefetch : byBucket) {
             if (prefetch != null) {
                 prefetch.clear();
@@ -102,13 +102,13 @@ final class StoreReadAhead implements ReadAhead {
         try {
             buckets.of(/* partitionId= */ bucketId).prefetch(wanted);
         } catch (IOException _) {
-            return; // the bucket is not open, and the read itself says so
+            return; // the bucket is not open; the actual read reports that
         }
     }
 
     @Override
     public ReadHint hint(int n) {
         Prefetch prefetch = n < count ? byBucket[bucketIds[n]] : null;
-        return prefetch == null ? ReadHint.NONE : ReadHint.of(prefetch, places[n]);
+        return prefetch == null ? ReadHint.NONE : ReadHint.of(prefetch, batchIndexes[n]);
     }
 }

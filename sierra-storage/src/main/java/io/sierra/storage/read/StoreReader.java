@@ -19,19 +19,19 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reads of a whole store: finds the partition's bucket and asks its reader. */
+/** Reads events from a whole store, by routing each read to the reader of its bucket. */
 public final class StoreReader implements EventReader {
     private final Partitioning partitioning;
     private final BucketReaders buckets;
     private final List<Watermark> watermarks;
-    private final IntFunction<@Nullable String> damage;
-    private final BooleanSupplier anyDamage;
+    private final IntFunction<@Nullable String> offlineReason;
+    private final BooleanSupplier anyOffline;
 
-    /** The readers of all buckets that are open. */
+    /** Provides the readers of a store's buckets. */
     @FunctionalInterface
     public interface BucketReaders {
         /**
-         * The reader of a partition's bucket.
+         * Returns the reader of a partition's bucket.
          *
          * @throws PartitionLoadingException if the bucket is not open yet
          * @throws PartitionFailedException if the bucket cannot be opened
@@ -40,23 +40,23 @@ public final class StoreReader implements EventReader {
     }
 
     /**
-     * A reader of these buckets.
+     * Creates a reader.
      *
-     * @param watermarks by partition id
-     * @param damage reason why a partition is out of service, or null
-     * @param anyDamage whether {@code damage} may know of a partition that is
+     * @param watermarks indexed by partition id
+     * @param offlineReason returns the reason why a partition is offline, or null
+     * @param anyOffline returns false if certainly no partition is offline
      */
     public StoreReader(
             Partitioning partitioning,
             BucketReaders buckets,
             List<Watermark> watermarks,
-            IntFunction<@Nullable String> damage,
-            BooleanSupplier anyDamage) {
+            IntFunction<@Nullable String> offlineReason,
+            BooleanSupplier anyOffline) {
         this.partitioning = partitioning;
         this.buckets = buckets;
         this.watermarks = List.copyOf(watermarks);
-        this.damage = damage;
-        this.anyDamage = anyDamage;
+        this.offlineReason = offlineReason;
+        this.anyOffline = anyOffline;
     }
 
     @Override
@@ -76,43 +76,53 @@ public final class StoreReader implements EventReader {
 
     @Override
     public boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
-        int named = partitioning.partitionNamedBy(id);
+        int homePartition = partitioning.partitionNamedBy(id);
         if (!hint.saysNothingIsThere()
-                && get(buckets.of(named), id, hint, partitionId -> partitionId == named, visitor)) {
+                && get(
+                        buckets.of(homePartition),
+                        id,
+                        hint,
+                        partitionId -> partitionId == homePartition,
+                        visitor)) {
             return true;
         }
-        IOException notServed = null;
+        IOException unavailable = null;
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
-            if (hint.saysNothingIsThere() && bucketId == partitioning.bucketOf(named)) {
+            if (hint.saysNothingIsThere() && bucketId == partitioning.bucketOf(homePartition)) {
                 continue;
             }
             BucketReader bucket;
             try {
-                bucket = buckets.of(bucketId); // there is a partition of this id in it
+                bucket = buckets.of(bucketId); // partition n is in bucket n
             } catch (PartitionLoadingException | PartitionFailedException e) {
-                notServed = e; // the event may be in another one
+                unavailable = e; // the event may be in another bucket
                 continue;
             }
-            if (get(bucket, id, ReadHint.NONE, partitionId -> partitionId != named, visitor)) {
+            if (get(
+                    bucket,
+                    id,
+                    ReadHint.NONE,
+                    partitionId -> partitionId != homePartition,
+                    visitor)) {
                 return true;
             }
         }
-        if (notServed != null) {
-            throw notServed;
+        if (unavailable != null) {
+            throw unavailable;
         }
-        requireServiceOfAll(named);
+        requireAllOnline(homePartition);
         return false;
     }
 
-    /** Requires service of all partitions: what was not found may be lost in any of them. */
-    private void requireServiceOfAll(int firstPartitionId) throws PartitionFailedException {
-        if (!anyDamage.getAsBoolean()) {
+    /** Throws if any partition is offline, since that partition may have lost the missing item. */
+    private void requireAllOnline(int firstPartitionId) throws PartitionFailedException {
+        if (!anyOffline.getAsBoolean()) {
             return;
         }
         int count = partitioning.partitionCount();
         for (int i = 0; i < count; i++) {
             int partitionId = (firstPartitionId + i) % count;
-            String found = damage.apply(partitionId);
+            String found = offlineReason.apply(partitionId);
             if (found != null) {
                 throw new PartitionFailedException(partitionId, found, null);
             }
@@ -129,7 +139,7 @@ public final class StoreReader implements EventReader {
 
         return MappedPages.read(() -> {
             try (FrameCursor cursor = bucket.cursor()) {
-                // Another event with this id may be alive.
+                // Skip an expired match, because another partition may have a live one.
                 BucketReader.Wanted wanted =
                         (partitionId, sequence) ->
                                 partitions.test(partitionId)
@@ -145,12 +155,11 @@ public final class StoreReader implements EventReader {
     }
 
     /**
-     * Fails if the read itself finds damage. It may meet a bad index, which is then made again
-     * without the lost frames: their place looks like the end of the stream and is not.
+     * Runs a read, and throws if the partition goes offline during it. The read may trigger an
+     * index rebuild that discovers lost frames, and would mistake the gap for the stream's end.
      */
-    private <T> T unlessDamageIsFound(int partitionId, MappedPages.Read<T> read)
-            throws IOException {
-        String before = damage.apply(partitionId);
+    private <T> T readUnlessOffline(int partitionId, MappedPages.Read<T> read) throws IOException {
+        String before = offlineReason.apply(partitionId);
         @Nullable T result = null;
         @Nullable IOException failure = null;
         try {
@@ -158,7 +167,7 @@ public final class StoreReader implements EventReader {
         } catch (IOException e) {
             failure = e;
         }
-        String now = damage.apply(partitionId);
+        String now = offlineReason.apply(partitionId);
         if (before == null && now != null) {
             throw new PartitionFailedException(partitionId, now, failure);
         }
@@ -179,7 +188,7 @@ public final class StoreReader implements EventReader {
             StreamId streamId, PartitionKey partitionKey, long watermark, ReadHint hint)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
-        return unlessDamageIsFound(
+        return readUnlessOffline(
                 partitionId,
                 () -> {
                     long last = lastVersion(partitionId, streamId, partitionKey, watermark, hint);
@@ -189,7 +198,7 @@ public final class StoreReader implements EventReader {
                 });
     }
 
-    /** Last version under a key from which the server may have taken a stream over, or -1. */
+    /** Returns the last version that a client wrote to a system stream under its own key, or -1. */
     private long lastStrayVersion(
             int partitionId, StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
@@ -210,11 +219,11 @@ public final class StoreReader implements EventReader {
         return last[0];
     }
 
-    /** Looks first in the partition of the stream's default key. */
+    /** Searches the partition of the stream's default key first, then all others. */
     @Override
     public boolean hasStream(StreamId streamId, long[] watermarks) throws IOException {
         int first = partitioning.partitionOf(streamId.defaultPartitionKey());
-        IOException notServed = null;
+        IOException unavailable = null;
         for (int i = 0; i < watermarks.length; i++) {
             int partitionId = (first + i) % watermarks.length;
             try {
@@ -222,20 +231,20 @@ public final class StoreReader implements EventReader {
                     return true;
                 }
             } catch (PartitionLoadingException | PartitionFailedException e) {
-                notServed = e; // the stream may be in another one
+                unavailable = e; // the stream may be in another partition
             }
         }
-        if (notServed != null) {
-            throw notServed;
+        if (unavailable != null) {
+            throw unavailable;
         }
-        requireServiceOfAll(first);
+        requireAllOnline(first);
         return false;
     }
 
     private boolean hasStream(int partitionId, StreamId streamId, long watermark)
             throws IOException {
         return watermark > 0
-                && unlessDamageIsFound(
+                && readUnlessOffline(
                         partitionId,
                         () -> {
                             long last =
@@ -285,7 +294,7 @@ public final class StoreReader implements EventReader {
             TombstoneQuery<T> query, StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
-        return unlessDamageIsFound(
+        return readUnlessOffline(
                 partitionId,
                 () -> {
                     BucketReader bucket = buckets.of(partitionId);
@@ -296,7 +305,7 @@ public final class StoreReader implements EventReader {
                 });
     }
 
-    /** Last version of a stream under this key, or under any if it is null. */
+    /** Returns a stream's last version under a partition key, or under any key if that is null. */
     private long lastVersion(
             int partitionId,
             StreamId streamId,
@@ -308,43 +317,42 @@ public final class StoreReader implements EventReader {
         StreamKey stream = StreamKey.of(streamId, partitionId);
         FoundEvent found = new FoundEvent();
         long last = bucket.lastVersion(stream, hint, found);
-        // Sealed events were published before: if none has been since, they are below the
-        // watermark.
+        // Fast path: if the watermark has not moved, all sealed events are below it.
         if (found.hasDefaultPartitionKey()
                 && found.isSealed()
                 && watermark(partitionId) == watermark) {
-            boolean isAskedFor =
+            boolean keyMatches =
                     partitionKey == null || partitionKey.equals(streamId.defaultPartitionKey());
-            return isAskedFor ? last : -1;
+            return keyMatches ? last : -1;
         }
         try (FrameCursor cursor = bucket.cursor()) {
             long version = bucket.moveToLast(cursor, streamId, stream, last, found);
             if (version < 0) {
-                return last; // all of its events are lost or gone
+                return last; // all its events are lost or compacted away
             }
             if (partitionKey != null && !cursor.frame().hasPartitionKey(partitionKey)) {
                 return -1;
             }
             if (cursor.partitionSequence() < watermark) {
-                return last; // lost versions after it were confirmed long ago
+                return last; // any lost versions after it were committed long ago
             }
             do {
-                long given = bucket.lastVersionUpTo(stream, version - 1, found);
-                version = bucket.moveToLast(cursor, streamId, stream, given, found);
+                long assigned = bucket.lastVersionUpTo(stream, version - 1, found);
+                version = bucket.moveToLast(cursor, streamId, stream, assigned, found);
                 if (version < 0) {
-                    return given;
+                    return assigned;
                 }
             } while (cursor.partitionSequence() >= watermark);
-            boolean isOfOtherKey =
+            boolean hasOtherKey =
                     partitionKey != null && !cursor.frame().hasPartitionKey(partitionKey);
-            return isOfOtherKey ? -1 : version;
+            return hasOtherKey ? -1 : version;
         }
     }
 
     @Override
     public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
             throws IOException {
-        return unlessDamageIsFound(
+        return readUnlessOffline(
                 partitionId,
                 () ->
                         buckets.of(partitionId)
@@ -356,21 +364,21 @@ public final class StoreReader implements EventReader {
             throws IOException {
         List<StreamPage> pages = new ArrayList<>();
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
-            if (isWanted(bucketId, watermarks)) {
+            if (isRequested(bucketId, watermarks)) {
                 StreamLister lister = buckets.of(/* partitionId= */ bucketId).lister();
                 pages.add(
                         MappedPages.read(
                                 () -> lister.list(range, count, id -> watermarks[id] > 0)));
             }
         }
-        requireUndamaged(watermarks);
+        requireOnline(watermarks);
         return StreamPage.merge(pages, count);
     }
 
-    /** Refuses damaged partitions: they may have more streams than those that were found. */
-    private void requireUndamaged(long[] watermarks) throws PartitionFailedException {
+    /** Throws if a requested partition is offline, since its stream list may be incomplete. */
+    private void requireOnline(long[] watermarks) throws PartitionFailedException {
         for (int id = 0; id < watermarks.length; id++) {
-            String found = watermarks[id] > 0 ? damage.apply(id) : null;
+            String found = watermarks[id] > 0 ? offlineReason.apply(id) : null;
             if (found != null) {
                 throw new PartitionFailedException(id, found, null);
             }
@@ -386,7 +394,7 @@ public final class StoreReader implements EventReader {
         IntPredicate wanted = id -> watermarks[id] > 0;
         EventTally tally = new EventTally();
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
-            if (isWanted(bucketId, watermarks)) {
+            if (isRequested(bucketId, watermarks)) {
                 StreamLister lister = buckets.of(/* partitionId= */ bucketId).lister();
                 tally.add(
                         MappedPages.read(() ->
@@ -395,11 +403,11 @@ public final class StoreReader implements EventReader {
                                         : lister.count(prefix, wanted)));
             }
         }
-        requireUndamaged(watermarks);
+        requireOnline(watermarks);
         return tally.counts();
     }
 
-    private boolean isWanted(int bucketId, long[] watermarks) {
+    private boolean isRequested(int bucketId, long[] watermarks) {
         for (int id = bucketId; id < watermarks.length; id += partitioning.bucketCount()) {
             if (watermarks[id] > 0) {
                 return true;
@@ -422,7 +430,7 @@ public final class StoreReader implements EventReader {
                 range.isBackwards() && OwnStreams.isStrayKey(streamId, partitionKey)
                         ? range.upTo(streamVersion(streamId, partitionKey, watermark))
                         : range;
-        return unlessDamageIsFound(
+        return readUnlessOffline(
                 partitionId,
                 () ->
                         buckets.of(partitionId)
@@ -440,7 +448,7 @@ public final class StoreReader implements EventReader {
     public long scanPartition(
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
             throws IOException {
-        return unlessDamageIsFound(
+        return readUnlessOffline(
                 partitionId,
                 () ->
                         buckets.of(partitionId)

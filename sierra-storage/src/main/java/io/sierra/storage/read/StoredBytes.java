@@ -4,24 +4,20 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Metadata or payload of an event, readable until it is closed: for a value that is too long to be
- * copied as a whole. Used by one thread at a time, closed by any.
+ * An event's metadata or payload, retained until closed so that a large value can be copied in
+ * chunks. For one thread at a time; any thread may close it.
  */
 public interface StoredBytes extends AutoCloseable {
     int lengthBytes();
 
-    /**
-     * Fills {@code target} with the bytes from {@code offset} on.
-     *
-     * @throws IOException if the disk cannot read it
-     */
+    /** Fills {@code target} with the bytes from {@code offset} on; throws on a disk read error. */
     void copy(int offset, ByteBuffer target) throws IOException;
 
-    /** Releases the bytes; a second call does nothing. */
+    /** Releases the bytes. Idempotent. */
     @Override
     void close();
 
-    /** Bytes that are in memory already. */
+    /** Wraps bytes that are already on the heap. */
     static StoredBytes of(byte[] bytes) {
         return new StoredBytes() {
             @Override

@@ -5,20 +5,20 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.index.StreamHash;
 
 /**
- * Key of a stream in the indexes: the 122 hash bits of its name's version 5 UUID, mixed with its
- * partition. A stream belongs to a partition, so equal names in two of them are two streams. A
- * reader that follows a key to a frame compares the name there.
+ * A stream's index key: the 122 hash bits of its name's version 5 UUID, mixed with its partition
+ * id. Equal names in different partitions are different streams. Readers guard against collisions
+ * by comparing the name in the frame.
  */
 public record StreamKey(long high, long low) {
 
-    /** Key of the stream with this name in this partition. */
+    /** Returns the key of a stream in a partition. */
     public static StreamKey of(StreamId streamId, int partitionId) {
         PartitionKey name = streamId.defaultPartitionKey();
         return new StreamKey(StreamHash.high(name, partitionId), StreamHash.low(name, partitionId));
     }
 
-    /** Key under which the index has the orders that have ended the lives of a stream. */
+    /** Returns the key under which the tombstones that end the stream's generations are indexed. */
     public static StreamKey ofLives(StreamId streamId, int partitionId) {
-        return of(streamId, ~partitionId - 1); // as in a partition that no store has
+        return of(streamId, ~partitionId - 1); // a negative id, which no real partition has
     }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists the streams of a bucket, and counts its events. */
 public interface StreamLister {
-    /** Knows nothing. */
+    /** A lister that rejects every request. */
     StreamLister NONE =
             new StreamLister() {
                 @Override
@@ -25,18 +25,10 @@ public interface StreamLister {
                 }
             };
 
-    /**
-     * Lists streams, see {@link EventReader#listStreams}.
-     *
-     * @param partitions whose streams are wanted
-     */
+    /** Lists the streams of the given partitions; see {@link EventReader#listStreams}. */
     StreamPage list(StreamRange range, int count, IntPredicate partitions) throws IOException;
 
-    /**
-     * Counts the events of all streams, see {@link EventReader#countEvents}.
-     *
-     * @param partitions whose events are wanted
-     */
+    /** Counts all events of the given partitions; see {@link EventReader#countEvents}. */
     EventCounts count(EventGrouping by, IntPredicate partitions) throws IOException;
 
     /** Counts the streams whose names have a prefix, and their events. */
@@ -44,10 +36,7 @@ public interface StreamLister {
         throw new IOException("this reader cannot count events");
     }
 
-    /**
-     * Key of a stream that is listed with this last version; null if that is not known without
-     * reading events.
-     */
+    /** Returns a stream's partition key if it is listed with this last version, or else null. */
     default @Nullable PartitionKey partitionKeyOf(
             StreamId streamId, int partitionId, long lastVersion) throws IOException {
         return null;

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Part of a list of streams, in the order of the bytes of their names. Streams of one name, which
- * have different partition keys, are all on it or none is.
+ * One page of a stream listing, sorted by the bytes of the names. Streams with the same name and
+ * different partition keys are never split across pages.
  *
- * @param streams may be none although there are more: only unwanted ones were looked at
- * @param goesOnAfter the last name up to which everything was looked at; empty if there is no more
+ * @param streams may be empty although more follow, if all examined streams were filtered out
+ * @param goesOnAfter the name after which the next page starts; empty on the last page
  */
 public record StreamPage(List<ListedStream> streams, Optional<StreamId> goesOnAfter) {
     private static final Comparator<ListedStream> BY_NAME =
@@ -21,20 +21,16 @@ public record StreamPage(List<ListedStream> streams, Optional<StreamId> goesOnAf
                             Arrays::compareUnsigned)
                     .thenComparingInt(ListedStream::partitionId);
 
-    /** An empty page with none after it. */
+    /** An empty last page. */
     public static final StreamPage EMPTY = new StreamPage(List.of(), Optional.empty());
 
     public boolean hasMore() {
         return goesOnAfter.isPresent();
     }
 
-    /**
-     * Pages of the same range, of different partitions, as one.
-     *
-     * @param count after which the page ends with a whole name
-     */
+    /** Merges several partitions' pages of one range into a page of about {@code count} streams. */
     public static StreamPage merge(List<StreamPage> pages, int count) {
-        // After the first name at which a page stops, streams of that page may be missing.
+        // The merged page is complete only up to the earliest name at which an input page ends.
         Optional<byte[]> end =
                 pages.stream()
                         .flatMap(page -> page.goesOnAfter.stream())

@@ -3,23 +3,22 @@ package io.sierra.storage.read;
 import java.util.Arrays;
 
 /**
- * Wanted streams of a list, in the order of the bytes of their names.
+ * The range of stream names to list, in the order of their UTF-8 bytes.
  *
- * @param prefix that all names have, in UTF-8; empty for any
- * @param after the name before the first that is wanted; empty to begin with the first of all
+ * @param prefix the prefix that all names must have; empty for any name
+ * @param after exclusive lower bound of the names; empty to start with the first name
  */
 public record StreamRange(byte[] prefix, byte[] after) {
     private static final byte[] NONE = {};
 
-    /** All streams. */
     public static final StreamRange ALL = new StreamRange(NONE, NONE);
 
-    /** The rest of it after a name. */
+    /** Returns the remainder of this range after a name. */
     public StreamRange after(byte[] name) {
         return new StreamRange(prefix, name);
     }
 
-    /** Whether it begins after the name {@code after}, and not with the prefix. */
+    /** Returns true if {@code after}, and not the prefix, determines where the range starts. */
     public boolean beginsAfter() {
         return after.length > 0 && Arrays.compareUnsigned(after, prefix) >= 0;
     }

@@ -11,43 +11,35 @@ import java.io.IOException;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Goes through the events of a stream that are below a watermark. */
+/** Scans the events of a stream that are below a watermark. */
 final class StreamScanner extends EventScanner {
-    /**
-     * A stream as a read knows it.
-     *
-     * @param watermark of the partition
-     */
-    record Stream(int partitionId, StreamId id, PartitionKey partitionKey, long watermark) {
+    /** The stream to scan, with the watermark of its partition. */
+    record ScanTarget(int partitionId, StreamId id, PartitionKey partitionKey, long watermark) {
         StreamKey key() {
             return StreamKey.of(id, partitionId);
         }
     }
 
     private final BucketIndex index;
-    private final IntFunction<@Nullable String> damage;
-    private final Stream stream;
+    private final IntFunction<@Nullable String> offlineReason;
+    private final ScanTarget stream;
     private final StreamKey key;
 
-    /** Version that was missing, and may have come since. */
-    private long late = END;
+    /** The version last found missing. It is retried once, as it may just have been indexed. */
+    private long lastMissing = END;
 
-    /**
-     * A walk through a range of versions.
-     *
-     * @param damage reason why a partition is out of service, or null
-     */
+    /** Creates a scanner; {@code offlineReason} returns why a partition is offline, or null. */
     StreamScanner(
             BucketIndex index,
             SegmentTimes times,
-            IntFunction<@Nullable String> damage,
+            IntFunction<@Nullable String> offlineReason,
             FrameCursor cursor,
-            Stream stream,
+            ScanTarget stream,
             ScanRange range,
             long count) {
         super(cursor, times, range, count, /* endsEarly= */ true);
         this.index = index;
-        this.damage = damage;
+        this.offlineReason = offlineReason;
         this.stream = stream;
         this.key = stream.key();
     }
@@ -58,10 +50,10 @@ final class StreamScanner extends EventScanner {
     }
 
     @Override
-    long moveTo(long place, long wanted) throws IOException {
-        FrameReader frame = cursor.moveToUnlessGone(place);
+    long moveTo(long location, long wanted) throws IOException {
+        FrameReader frame = cursor.moveToUnlessGone(location);
         if (frame == null || frame.kind() == FrameKind.GONE) {
-            return behindExpired(wanted);
+            return skipExpired(wanted);
         }
         long next = isBackwards() ? wanted - 1 : wanted + 1;
         if (frame.kind() == FrameKind.LOST) {
@@ -75,10 +67,11 @@ final class StreamScanner extends EventScanner {
                                     cursor.description(), frame.fileOffset(), wanted, stream.id()));
         }
         if (cursor.isExpired()) {
-            return behindExpired(wanted);
+            return skipExpired(wanted);
         }
         if (!frame.hasPartitionKey(stream.partitionKey())) {
-            // All events of a stream have one key, but the server's own may follow stray ones.
+            // A stream has one key, but in a system stream the server's events may follow a
+            // client's.
             boolean mayFollow =
                     !isBackwards() && OwnStreams.isOwnKey(stream.id(), stream.partitionKey());
             return mayFollow ? next : END;
@@ -89,30 +82,30 @@ final class StreamScanner extends EventScanner {
         return isBackwards() ? next : END;
     }
 
-    /** Version to go on at. All before an expired one have expired, so bisection finds the next. */
-    private long behindExpired(long version) throws IOException {
+    /** Returns the next unexpired version. Expired versions form a prefix, so bisection works. */
+    private long skipExpired(long version) throws IOException {
         if (isBackwards()) {
             return END;
         }
-        if (damage.apply(stream.partitionId()) != null) {
-            return version + 1; // missing versions must not be passed
+        if (offlineReason.apply(stream.partitionId()) != null) {
+            return version + 1; // offline: a missing version must raise an error
         }
         FoundEvent found = new FoundEvent();
         long expired = version;
-        long left = index.lastStreamVersion(key.high(), key.low()) + 1;
-        while (left - expired > 1) {
-            long middle = (expired + left) >>> 1;
-            long there = lastUpTo(middle, found);
-            if (there <= expired || cursor.isExpiredAt(found.location(), stream.id(), there)) {
+        long firstLive = index.lastStreamVersion(key.high(), key.low()) + 1;
+        while (firstLive - expired > 1) {
+            long middle = (expired + firstLive) >>> 1;
+            long indexed = lastUpTo(middle, found);
+            if (indexed <= expired || cursor.isExpiredAt(found.location(), stream.id(), indexed)) {
                 expired = middle;
             } else {
-                left = there;
+                firstLive = indexed;
             }
         }
         return expired + 1;
     }
 
-    /** Searches the whole frame, starting at the event that was found last. */
+    /** Finds a version in the frame, searching circularly from the current event. */
     private boolean moveToVersion(FrameReader frame, long version) {
         int count = frame.eventCount();
         int step = isBackwards() ? -1 : 1;
@@ -138,16 +131,16 @@ final class StreamScanner extends EventScanner {
     }
 
     /**
-     * Ends the walk after the last version, and passes versions that are lost for good.
+     * Ends the scan after the last version, or skips permanently lost versions.
      *
-     * @throws PartitionFailedException if that loss is not accepted
+     * @throws PartitionFailedException if the partition is offline, so the loss is not accepted
      */
     @Override
-    long behindMissing(long missing) throws IOException {
+    long skipMissing(long missing) throws IOException {
         if (!isBackwards() && index.lastStreamVersion(key.high(), key.low()) < missing) {
             return END;
         }
-        String found = damage.apply(stream.partitionId());
+        String found = offlineReason.apply(stream.partitionId());
         if (found != null) {
             throw new PartitionFailedException(stream.partitionId(), found, null);
         }
@@ -155,11 +148,11 @@ final class StreamScanner extends EventScanner {
                 isBackwards()
                         ? lastUpTo(missing, new FoundEvent())
                         : index.firstStreamVersionFrom(key.high(), key.low(), missing);
-        if (next == missing && missing == late) {
+        if (next == missing && missing == lastMissing) {
             throw new IOException(
                     "the index has no version %d of stream %s".formatted(missing, stream.id()));
         }
-        late = missing;
+        lastMissing = missing;
         return next;
     }
 }

@@ -6,38 +6,37 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
 /**
- * Looks for a text in what readers see of events: name, stream id, event id, payload and metadata,
- * each by itself and {@linkplain CaseFolding whatever its case}. Its memory does not grow with the
- * events. For one thread.
+ * A {@linkplain CaseFolding case-insensitive} text search in each field of an event: name, stream
+ * id, event id, payload and metadata. Uses constant memory. Not thread-safe.
  */
 public final class TextSearch {
-    /** Bytes whose search takes about as long as the way to an event. */
+    /** Searching this many bytes costs about as much as locating one event. */
     private static final int BYTES_PER_COST = 1 << 10;
 
-    private static final int PIECE_BYTES = 4 << 10;
+    private static final int CHUNK_BYTES = 4 << 10;
     private static final String ID_LAYOUT = "00000000-0000-0000-0000-000000000000";
     private static final HexFormat HEX = HexFormat.of();
     private static final int DIGIT_BITS = 4;
 
     private final TextMatcher matcher;
     private final boolean mayBeInId;
-    private final byte[] piece = new byte[PIECE_BYTES];
+    private final byte[] chunk = new byte[CHUNK_BYTES];
 
-    /** A search for a text that is not empty. */
+    /** Creates a search for a non-empty text. */
     public TextSearch(String text) {
         matcher = new TextMatcher(text);
         mayBeInId = text.chars().allMatch(c -> c == '-' || HexFormat.isHexDigit(c));
     }
 
-    /** For how many short events this one counts where a read may look at only so many. */
+    /** Returns the cost of searching an event, as an equivalent number of short events. */
     public static int costOf(EventView event) {
         return 1 + (event.metadataLengthBytes() + event.payloadLengthBytes()) / BYTES_PER_COST;
     }
 
     /**
-     * Whether an event has the text. An erased one has no payload and metadata, and two names.
+     * Returns true if an event contains the text. An erased event matches by its original name too.
      *
-     * @throws UncheckedIOException if the disk cannot read it
+     * @throws UncheckedIOException on a disk read error
      */
     public boolean isIn(EventView event) {
         return isInName(event)
@@ -54,31 +53,31 @@ public final class TextSearch {
                 return true;
             }
         }
-        event.copyName(piece, 0);
-        return isIn(piece, event.nameLengthBytes());
+        event.copyName(chunk, 0);
+        return isIn(chunk, event.nameLengthBytes());
     }
 
     private boolean isInStreamId(EventView event) {
-        event.copyStreamId(piece, 0);
-        return isIn(piece, event.streamIdLengthBytes());
+        event.copyStreamId(chunk, 0);
+        return isIn(chunk, event.streamIdLengthBytes());
     }
 
     private boolean isInPayload(EventView event) {
         int length = event.payloadLengthBytes();
-        if (length > PIECE_BYTES) {
+        if (length > CHUNK_BYTES) {
             return isIn(event.keepPayload());
         }
-        event.copyPayload(piece, 0);
-        return isIn(piece, length);
+        event.copyPayload(chunk, 0);
+        return isIn(chunk, length);
     }
 
     private boolean isInMetadata(EventView event) {
         int length = event.metadataLengthBytes();
-        if (length > PIECE_BYTES) {
+        if (length > CHUNK_BYTES) {
             return isIn(event.keepMetadata());
         }
-        event.copyMetadata(piece, 0);
-        return isIn(piece, length);
+        event.copyMetadata(chunk, 0);
+        return isIn(chunk, length);
     }
 
     private boolean isInId(EventView event) {
@@ -86,14 +85,14 @@ public final class TextSearch {
         long low = event.eventIdLeastSignificantBits();
         for (int i = ID_LAYOUT.length() - 1; i >= 0; i--) {
             if (ID_LAYOUT.charAt(i) == '-') {
-                piece[i] = '-';
+                chunk[i] = '-';
             } else {
-                piece[i] = (byte) HEX.toLowHexDigit((int) low);
+                chunk[i] = (byte) HEX.toLowHexDigit((int) low);
                 low = low >>> DIGIT_BITS | high << (Long.SIZE - DIGIT_BITS);
                 high >>>= DIGIT_BITS;
             }
         }
-        return isIn(piece, ID_LAYOUT.length());
+        return isIn(chunk, ID_LAYOUT.length());
     }
 
     private boolean isIn(byte[] whole, int length) {
@@ -104,10 +103,10 @@ public final class TextSearch {
     private boolean isIn(StoredBytes bytes) {
         try (bytes) {
             matcher.reset();
-            for (int offset = 0; offset < bytes.lengthBytes(); offset += PIECE_BYTES) {
-                int length = Math.min(PIECE_BYTES, bytes.lengthBytes() - offset);
-                bytes.copy(offset, ByteBuffer.wrap(piece, 0, length));
-                if (matcher.find(piece, length)) {
+            for (int offset = 0; offset < bytes.lengthBytes(); offset += CHUNK_BYTES) {
+                int length = Math.min(CHUNK_BYTES, bytes.lengthBytes() - offset);
+                bytes.copy(offset, ByteBuffer.wrap(chunk, 0, length));
+                if (matcher.find(chunk, length)) {
                     return true;
                 }
             }

@@ -5,15 +5,15 @@ import io.sierra.storage.concurrent.Owner;
 import io.sierra.storage.concurrent.Published;
 
 /**
- * First partition sequence that readers may not see yet. Exclusive: an empty partition stands at 0.
- * Never falls. Visibility is decided by comparison with it and by nothing else.
+ * A partition's first sequence that readers may not see yet; 0 for an empty partition. It never
+ * decreases, and it alone decides which events are visible.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class Watermark {
     private final Owner owner = new Owner();
     @Published private volatile long end;
 
-    /** Exclusive end of the confirmed sequences. */
+    /** Returns the exclusive end of the committed sequences. */
     public long end() {
         return end;
     }
@@ -25,7 +25,7 @@ public final class Watermark {
         end = newEnd;
     }
 
-    /** The thread that advances next owns it from then on. */
+    /** Transfers ownership to the next thread that advances the watermark. */
     public void handOver() {
         owner.handOver();
     }

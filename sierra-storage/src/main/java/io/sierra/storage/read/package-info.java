@@ -1,7 +1,7 @@
 /**
- * Readers of confirmed events. They never write and take no lock that a writer takes: a {@link
- * StoreReader} finds the partition's {@link BucketReader}, which goes from the indexes to the
- * frames and stops at the {@link Watermark}.
+ * The read path for committed events. Start with {@link EventReader}, which {@link StoreReader}
+ * implements by routing to a {@link BucketReader}. That follows the indexes to the frames, up to
+ * the {@link Watermark}. Readers never write, and share no lock with writers.
  */
 @NullMarked
 package io.sierra.storage.read;

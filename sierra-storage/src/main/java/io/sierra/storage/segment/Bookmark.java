@@ -8,14 +8,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Place in a segment from which on it can be read without the frames before: all that a checkpoint
- * and its carried entries would tell if a new segment began there.
- * docs/internals/index-format.md#parts-and-bookmarks has the table of its fields.
+ * A position from which recovery can resume a segment scan without reading earlier frames. It holds
+ * the state that a checkpoint and its carried entries would hold if a new segment started there.
+ * See docs/internals/index-format.md#parts-and-bookmarks for the encoding.
  *
- * @param fileOffset of the next frame; everything before it is durable
- * @param positions confirmed ends of the partitions that have one
- * @param replicas promises and configurations
- * @param unconfirmed offsets of the frames whose entries follow these positions, in log order
+ * @param fileOffset offset of the next frame; all earlier bytes are durable
+ * @param positions the committed log end of each non-empty partition
+ * @param replicas the promised terms and configurations of the replicas
+ * @param unconfirmed offsets of the uncommitted frames after those positions, in log order
  */
 public record Bookmark(
         long fileOffset,
@@ -23,12 +23,11 @@ public record Bookmark(
         List<ReplicaState> replicas,
         List<Long> unconfirmed) {
 
-    /** A place alone, from which nobody reads on. */
+    /** Returns a bookmark with only an offset, which cannot be used to resume a scan. */
     public static Bookmark at(long fileOffset) {
         return new Bookmark(fileOffset, List.of(), List.of(), List.of());
     }
 
-    /** The bookmark as it is stored. */
     public byte[] encode() {
         int length =
                 Long.BYTES
@@ -44,7 +43,7 @@ public record Bookmark(
         return buffer.array();
     }
 
-    /** Reads what {@link #encode} has made; the caller has verified it. */
+    /** Decodes the output of {@link #encode}. The caller must have verified the checksum. */
     public static Bookmark decode(byte[] bytes) {
         ByteBuffer buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         long fileOffset = buffer.getLong();

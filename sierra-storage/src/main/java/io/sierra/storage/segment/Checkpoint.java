@@ -7,27 +7,22 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Body of the first frame of a segment: the position of each partition of the bucket that has ever
- * been written to. With it recovery needs to read no older segment.
- * docs/internals/file-format.md#segment-checkpoint has the table of its fields.
+ * The body of a segment's first frame: the committed log end of every non-empty partition in the
+ * bucket, so that recovery need not read older segments. See
+ * docs/internals/file-format.md#segment-checkpoint for the fields.
  *
- * <p>A position is the confirmed end of the partition. Entries that were unconfirmed then are
- * repeated right after the checkpoint, and the high half of the frame's transaction id is their
- * length in bytes. The segment has begun when all of them are there: until then the one before has
- * them.
+ * <p>Entries that were still uncommitted are carried over right after the checkpoint, and the high
+ * half of the frame's transaction id holds their length in bytes. The segment counts as started
+ * only when all of them are present; until then, the previous segment holds them.
  *
- * <p>The rest of the body is zero: a repair may have to make it longer than it was.
+ * <p>The rest of the body is zero padding, because a repair may have to enlarge the checkpoint.
  */
 public final class Checkpoint {
     private static final int POSITION_LENGTH = 44;
 
     private Checkpoint() {}
 
-    /**
-     * End of a partition's log.
-     *
-     * @param damaged whether it is out of service, and stays so in later segments
-     */
+    /** A partition's log end. A {@code damaged} partition stays offline in later segments. */
     public record Position(
             int partitionId,
             int digest,
@@ -36,7 +31,7 @@ public final class Checkpoint {
             long nextSequence,
             long watermark,
             boolean damaged) {
-        /** Position before an entry, which the entry carries; its term is the latest possible. */
+        /** Derives the position before an entry from that entry; the term is an upper bound. */
         public static Position before(FrameReader entry) {
             return new Position(
                     entry.partitionId(),
@@ -48,13 +43,13 @@ public final class Checkpoint {
                     /* damaged= */ false);
         }
 
-        /** Position of a partition without an entry, which no checkpoint names. */
+        /** Returns the position of an empty partition, which no checkpoint lists. */
         public static Position none(int partitionId) {
             return new Position(partitionId, 0, 0, 0, 0, 0, /* damaged= */ false);
         }
     }
 
-    /** Number of sequences before these positions. */
+    /** Returns the total number of sequences before the given positions. */
     public static long events(Collection<Position> positions) {
         return positions.stream().mapToLong(Position::nextSequence).sum();
     }

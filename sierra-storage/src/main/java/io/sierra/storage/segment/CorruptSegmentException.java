@@ -2,11 +2,10 @@ package io.sierra.storage.segment;
 
 import java.io.IOException;
 
-/** Error of stored bytes that are not as written. Names file, offset, expected and found value. */
+/** Thrown for corrupt segment data. The message has file, offset, expected and actual value. */
 public final class CorruptSegmentException extends IOException {
     private static final long serialVersionUID = 1;
 
-    /** Names the difference in {@code file} at {@code fileOffset}. */
     public CorruptSegmentException(
             String file, long fileOffset, String what, Object expected, Object actual) {
         super(
@@ -14,7 +13,7 @@ public final class CorruptSegmentException extends IOException {
                         .formatted(file, fileOffset, what, expected, actual));
     }
 
-    /** Reports bytes that the disk cannot read; the message names file and offset. */
+    /** Reports a disk read error; the message must name the file and offset. */
     CorruptSegmentException(String unreadable) {
         super(unreadable);
     }

@@ -3,19 +3,19 @@ package io.sierra.storage.segment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes of a segment that are not what was written.
+ * A corrupt byte range in a segment.
  *
- * @param start file offset at which a frame should begin; 0 if the header of the segment is bad
- * @param end exclusive: of the next valid frame, or of the segment's data
- * @param problem file, offset, expected and actual, for people
- * @param header of the only frame there, if that can be trusted
+ * @param start file offset at which a frame should start; 0 if the segment header is corrupt
+ * @param end exclusive: the offset of the next valid frame, or the end of the segment's data
+ * @param problem human-readable description, with file, offset, expected and actual value
+ * @param header the header of the range's only frame, if the header is intact
  */
 public record DamagedRange(
         int segmentNumber, long start, long end, String problem, @Nullable Header header) {
     /**
-     * A frame whose body is damaged.
+     * The intact header of a frame whose body is corrupt.
      *
-     * @param lastLogIndex of its entry, or of the last one that a lost frame stands for
+     * @param lastLogIndex the entry's log index, or the last index that a loss marker covers
      * @param endSequence exclusive
      */
     public record Header(
@@ -25,18 +25,18 @@ public record DamagedRange(
             long firstSequence,
             long endSequence) {}
 
-    /** The header of a segment, or a segment of which nothing can be read. */
+    /** Returns the range for a corrupt segment header, or for a completely unreadable segment. */
     public static DamagedRange atHead(SegmentId segment, String problem) {
         return new DamagedRange(
                 segment.segmentNumber(), 0, SegmentHeader.LENGTH_BYTES, problem, null);
     }
 
-    /** The entry that was there; null if the bytes may have been of any partition. */
+    /** Returns the header of the corrupt log entry, or null if its partition is unknown. */
     public @Nullable Header entry() {
         return header != null && header.kind().isLogEntry() ? header : null;
     }
 
-    /** Whether entries of a partition may have been there. */
+    /** Returns true if the range may have contained entries of the partition. */
     public boolean mayHold(int partitionId) {
         Header entry = entry();
         return entry == null || entry.partitionId() == partitionId;

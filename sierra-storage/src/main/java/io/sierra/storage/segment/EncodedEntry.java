@@ -5,22 +5,21 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * An entry of a partition's log as its frame holds it, on its way from one replica to another. The
- * fields about the frame's place, checksums included, are valid only where it comes from.
+ * A log entry in its on-disk frame encoding, as sent between replicas. The position-dependent
+ * fields, including the checksums, are valid only on the sending replica.
  */
 public final class EncodedEntry {
-    /** First sequence of a run that {@link #isCut}. */
-    private static final long CUT = -1;
+    /** Placeholder for the first sequence of a range that {@link #isCut}. */
+    private static final long UNKNOWN_SEQUENCE = -1;
 
-    private static final SegmentId NOWHERE = new SegmentId(0, 0);
+    private static final SegmentId PLACEHOLDER_SEGMENT = new SegmentId(0, 0);
 
     private final ByteBuffer frame;
 
     /**
-     * An entry in these bytes.
+     * Wraps an encoded frame, taking ownership of the array.
      *
-     * @param frame belongs to the entry from now on
-     * @throws IllegalArgumentException if they are no entry of a log
+     * @throws IllegalArgumentException if the bytes are not a log entry
      */
     public EncodedEntry(byte[] frame) {
         this.frame = ByteBuffer.wrap(frame).order(ByteOrder.LITTLE_ENDIAN);
@@ -36,42 +35,43 @@ public final class EncodedEntry {
         }
     }
 
-    /** A copy of the entry whose frame is in a buffer, from this index to its position. */
+    /** Copies the frame that lies between {@code start} and the buffer's position. */
     public static EncodedEntry copyOf(ByteBuffer buffer, int start) {
         byte[] frame = new byte[buffer.position() - start];
         buffer.get(start, frame);
         return new EncodedEntry(frame);
     }
 
-    /** A run of expired entries, as short as it can be. */
+    /** Encodes a range of expired entries as a frame of minimal length. */
     public static EncodedEntry ofGone(LostEntries run) {
         int length = (int) run.lengthBytes();
         ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-        new FrameEncoder().encodeGone(bytes, new FrameStamp(NOWHERE, 0, 0, 0), run, length);
+        new FrameEncoder()
+                .encodeGone(bytes, new FrameStamp(PLACEHOLDER_SEGMENT, 0, 0, 0), run, length);
         return new EncodedEntry(bytes.array());
     }
 
     /**
-     * The rest of a run from a later index on (X5). Only the log that takes it knows the sequence
-     * and the chain there.
+     * Returns the suffix of this expired range from {@code logIndex} on. The receiving log must
+     * fill in the first sequence and the chain digest, which only it knows.
      */
     public EncodedEntry from(long logIndex) {
-        return ofGone(run().from(logIndex, CUT, /* newChain= */ 0));
+        return ofGone(run().from(logIndex, UNKNOWN_SEQUENCE, /* newChain= */ 0));
     }
 
-    /** Whether this is the rest of a run, see {@link #from}. */
+    /** Returns true if this entry is the suffix of an expired range; see {@link #from}. */
     public boolean isCut() {
-        return firstSequence() == CUT;
+        return firstSequence() == UNKNOWN_SEQUENCE;
     }
 
-    /** The entries that a run stands for. */
+    /** Decodes the range of lost or expired entries that this frame stands for. */
     public LostEntries run() {
-        FrameReader reader = new FrameReader(NOWHERE, "a run", MemorySegment.NULL);
-        reader.standAt(NOWHERE, MemorySegment.ofArray(frame()), 0);
+        FrameReader reader = new FrameReader(PLACEHOLDER_SEGMENT, "a run", MemorySegment.NULL);
+        reader.standAt(PLACEHOLDER_SEGMENT, MemorySegment.ofArray(frame()), 0);
         return reader.hole();
     }
 
-    /** Its frame, the gap to the next one included. Not to be changed. */
+    /** Returns the frame's bytes, including alignment padding. Callers must not modify them. */
     public byte[] frame() {
         return frame.array();
     }
@@ -92,27 +92,27 @@ public final class EncodedEntry {
         return Short.toUnsignedInt(frame.getShort(FrameLayout.PARTITION_ID_OFFSET));
     }
 
-    /** 1-based index in the log. */
+    /** Returns the 1-based log index. */
     public long logIndex() {
         return frame.getLong(FrameLayout.LOG_INDEX_OFFSET);
     }
 
-    /** Index of the last entry that it stands for. */
+    /** Returns the last log index that this frame covers; a lost or expired range has several. */
     public long lastLogIndex() {
         return kind().isHole() ? frame.getLong(FrameLayout.TRANSACTION_ID_OFFSET) : logIndex();
     }
 
-    /** Term of the leader that made it. */
+    /** Returns the term of the leader that created the entry. */
     public long term() {
         return frame.getLong(FrameLayout.TERM_OFFSET);
     }
 
-    /** Sequence of its first event, or of the next one if it has none. */
+    /** Returns the sequence of the entry's first event, or the next sequence if it has none. */
     public long firstSequence() {
         return frame.getLong(FrameLayout.FIRST_SEQUENCE_OFFSET);
     }
 
-    /** Body of the frame, read-only. */
+    /** Returns a read-only view of the frame's body. */
     public ByteBuffer body() {
         int length = frame.getInt(FrameLayout.LENGTH_OFFSET) - FrameLayout.HEADER_LENGTH;
         return frame.slice(FrameLayout.HEADER_LENGTH, length)

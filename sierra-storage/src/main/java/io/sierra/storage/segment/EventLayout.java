@@ -1,8 +1,8 @@
 package io.sierra.storage.segment;
 
 /**
- * Offsets of the fields of an event in the body of a frame; events follow each other without a gap.
- * docs/internals/file-format.md#events has the table of their meanings.
+ * Field offsets of an event within a frame body, where events are stored without padding. See
+ * docs/internals/file-format.md#events for the meaning of the fields.
  */
 final class EventLayout {
     static final int EVENT_ID_OFFSET = 0;
@@ -18,9 +18,7 @@ final class EventLayout {
     /** Flag of an event whose metadata and payload are erased. */
     static final short ERASED = 1;
 
-    /**
-     * Flags of an event that has expired in a frame that stays: it is erased, and nobody sees it.
-     */
+    /** Flags of an expired event in a frame with live events: erased, and hidden from readers. */
     static final short EXPIRED = ERASED | 2;
 
     private EventLayout() {}

@@ -11,11 +11,10 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Writes frames into a little-endian buffer. Not for use by several threads.
+ * Encodes frames into a little-endian buffer. Not thread-safe.
  *
- * <p>The fields of a header are put together in an array and copied to the buffer at once: as many
- * single writes to a buffer outside of the heap take the compiler ten times as long, while the
- * first appends after a start wait for it.
+ * <p>Each header is assembled in an array and copied in one call. Field-by-field writes to a direct
+ * buffer take the JIT compiler ten times as long, which delays the first appends after startup.
  */
 public final class FrameEncoder {
     private static final byte[] ZEROS = new byte[4096];
@@ -24,7 +23,7 @@ public final class FrameEncoder {
     private static final VarHandle INT = fieldOf(int[].class);
     private static final VarHandle LONG = fieldOf(long[].class);
 
-    /** Length that reaches beyond the end of any file. */
+    /** A frame length that extends beyond the end of any file. */
     private static final int UNKNOWN_LENGTH = Integer.MAX_VALUE - 7;
 
     private final SegmentChecksum checksum = new SegmentChecksum();
@@ -35,7 +34,7 @@ public final class FrameEncoder {
         return MethodHandles.byteArrayViewVarHandle(type, ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** Bytes that a frame with these events takes, the gap to the next one included. */
+    /** Returns the size, including alignment padding, of a frame with these events. */
     public static long lengthOf(List<NewEvent> events) {
         long length = FrameLayout.HEADER_LENGTH;
         for (NewEvent event : events) {
@@ -49,24 +48,21 @@ public final class FrameEncoder {
         return FrameLayout.align(length);
     }
 
-    /** Bytes that a frame without events takes. */
+    /** Returns the size of a frame with an empty body. */
     public static long lengthOfEmpty() {
         return FrameLayout.align(FrameLayout.HEADER_LENGTH);
     }
 
-    /** Bytes that a checkpoint of so many partitions takes. */
+    /** Returns the size of a checkpoint frame for this many partitions. */
     public static long lengthOfCheckpoint(int partitions) {
         return FrameLayout.align(FrameLayout.HEADER_LENGTH + Checkpoint.lengthBytes(partitions));
     }
 
     /**
-     * Writes the events of a transaction at the buffer's position and moves it after the frame and
-     * its gap.
+     * Encodes a transaction at the buffer's position, and advances past the frame and its padding.
+     * The arrays are parallel to {@code events}.
      *
-     * @param ids of the events, in their order
-     * @param streamVersions of the events, in their order
-     * @param timestampsNanos of the events, in their order
-     * @return the digest that the partition's next entry carries as its chain
+     * @return the entry's digest, which the partition's next entry stores as its chain
      */
     public int encodeEvents(
             ByteBuffer buffer,
@@ -81,9 +77,9 @@ public final class FrameEncoder {
     }
 
     /**
-     * The same for a copy of events of which some were erased where they come from.
+     * Encodes a copied transaction, flagging the events that were erased in the source.
      *
-     * @param erased indexes of these events, which have neither metadata nor payload
+     * @param erased indexes of the erased events, which have neither metadata nor payload
      */
     public int encodeEvents(
             ByteBuffer buffer,
@@ -106,23 +102,19 @@ public final class FrameEncoder {
         return finish(buffer, start, stamp, entry);
     }
 
-    /**
-     * Writes an entry without events.
-     *
-     * @return the digest that the partition's next entry carries as its chain
-     */
+    /** Encodes an entry without events, and returns its digest for the next entry's chain. */
     public int encodeEntry(ByteBuffer buffer, FrameStamp stamp, LogEntry entry, byte[] body) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH).put(body);
         return finish(buffer, start, stamp, entry);
     }
 
-    /** Bytes that a frame with such a body takes. */
+    /** Returns the size, including alignment padding, of a frame with this body length. */
     public static long lengthOfEntry(int bodyLengthBytes) {
         return FrameLayout.align(FrameLayout.HEADER_LENGTH + (long) bodyLengthBytes);
     }
 
-    /** Writes the states of replicas. */
+    /** Encodes a {@link FrameKind#REPLICAS} frame. */
     public void encodeReplicas(
             ByteBuffer buffer, FrameStamp stamp, Collection<ReplicaState> states) {
         int start = buffer.position();
@@ -131,30 +123,29 @@ public final class FrameEncoder {
         finish(buffer, start, stamp, LogEntry.none(FrameKind.REPLICAS));
     }
 
-    /** Bytes that a frame with these states takes. */
+    /** Returns the size of a {@link FrameKind#REPLICAS} frame with these states. */
     public static long lengthOfReplicas(Collection<ReplicaState> states) {
         return lengthOfEntry(ReplicaState.lengthBytes(states));
     }
 
-    /** Writes a frame that notes the durable end of the segment. */
+    /** Encodes a frame that only records how far the segment is durable. */
     public void encodeDurableEnd(ByteBuffer buffer, FrameStamp stamp) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH);
         finish(buffer, start, stamp, LogEntry.none(FrameKind.DURABLE_END));
     }
 
-    /** Writes the frame that begins a segment. */
+    /** Encodes the checkpoint frame that starts a segment. */
     public void encodeCheckpoint(
             ByteBuffer buffer, FrameStamp stamp, Collection<Checkpoint.Position> positions) {
         encodeCheckpoint(buffer, stamp, positions, /* carriedBytes= */ 0, /* lengthBytes= */ 0);
     }
 
     /**
-     * Writes the frame that begins a segment, in the place of another one or before entries that
-     * are carried over.
+     * Encodes a checkpoint frame that replaces another one or precedes carried entries.
      *
      * @param carriedBytes see {@link Checkpoint}
-     * @param lengthBytes least length of the frame, which is filled up with zeros
+     * @param lengthBytes minimum length of the frame, which is padded with zeros
      */
     public void encodeCheckpoint(
             ByteBuffer buffer,
@@ -169,17 +160,13 @@ public final class FrameEncoder {
         finish(buffer, start, stamp, LogEntry.checkpoint(carriedBytes));
     }
 
-    /**
-     * Writes a frame that takes the place of lost entries.
-     *
-     * @param lengthBytes of the frame, at least what the entries need
-     */
+    /** Encodes a marker for lost entries, zero-padded to {@code lengthBytes}. */
     public void encodeLost(
             ByteBuffer buffer, FrameStamp stamp, LostEntries entries, int lengthBytes) {
         encodeHole(FrameKind.LOST, buffer, stamp, entries, lengthBytes);
     }
 
-    /** Does the same for a run of expired entries. */
+    /** Encodes a marker for expired entries, zero-padded to {@code lengthBytes}. */
     public void encodeGone(
             ByteBuffer buffer, FrameStamp stamp, LostEntries entries, int lengthBytes) {
         encodeHole(FrameKind.GONE, buffer, stamp, entries, lengthBytes);
@@ -198,7 +185,7 @@ public final class FrameEncoder {
         finish(buffer, start, stamp, entries.entry(kind));
     }
 
-    /** Writes a frame that takes the place of so many bytes, which are its length. */
+    /** Encodes a filler frame that occupies exactly {@code lengthBytes}. */
     public void encodeFiller(ByteBuffer buffer, FrameStamp stamp, int lengthBytes) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH);
@@ -207,8 +194,8 @@ public final class FrameEncoder {
     }
 
     /**
-     * Writes the header of a filler that is longer than any file, so that it always counts as cut
-     * off: the continuation of the log is unknown.
+     * Encodes the header of a filler that is longer than any file. Readers see it as truncated,
+     * which marks the rest of the log as unknown.
      */
     public void encodeUnknownEnd(ByteBuffer buffer, FrameStamp stamp) {
         int start = buffer.position();
@@ -218,11 +205,7 @@ public final class FrameEncoder {
         putHeader(buffer, start, stamp);
     }
 
-    /**
-     * Turns a copy of a frame into one that was written in another place or store.
-     *
-     * @param start of the frame in the buffer
-     */
+    /** Updates the stamp and checksums of the frame at {@code start} for a new location. */
     public void restamp(ByteBuffer buffer, int start, FrameStamp stamp) {
         buffer.get(start, header);
         LONG.set(header, FrameLayout.DURABLE_END_OFFSET, stamp.durableEnd());
@@ -271,7 +254,7 @@ public final class FrameEncoder {
         return digest(buffer, start, length);
     }
 
-    /** Puts the fields of the header, without the checksums. */
+    /** Fills in all header fields except the checksums. */
     private void putFields(int length, FrameStamp stamp, LogEntry entry) {
         byte[] fields = header;
         INT.set(fields, FrameLayout.MAGIC_OFFSET, FrameLayout.MAGIC);
@@ -317,7 +300,7 @@ public final class FrameEncoder {
         int first = FrameLayout.LENGTH_OFFSET;
         int second = FrameLayout.TRANSACTION_ID_OFFSET;
         int body = FrameLayout.HEADER_LENGTH;
-        return checksum.startAnywhere()
+        return checksum.startUnseeded()
                 .add(header, first, FrameLayout.DURABLE_END_OFFSET - first)
                 .add(header, second, body - second)
                 .add(buffer, start + body, length - body)

@@ -4,26 +4,24 @@ import java.nio.ByteBuffer;
 import java.util.function.Predicate;
 
 /**
- * Copies frames without the metadata and payloads of erased events. The copy stands for the same
- * entry of the log: it has the digest of the original, which nobody can compute any more.
+ * Copies frames without the metadata and payloads of erased events. The copy stores the original's
+ * digest, which can no longer be computed, and so remains the same log entry.
  *
- * <p>That digest must not tell what the contents were. It covers the salt, which the copy lacks:
- * with the right salt, any contents have this digest. Frames of older releases have no salt, so
- * their copies lose the id of the transaction instead.
+ * <p>The digest must not reveal the erased contents. It covers a secret salt that the copy drops,
+ * so any contents could have produced it. Frames of older releases have no salt, so their copies
+ * drop the transaction id instead.
  */
 public final class FrameEraser {
-    /** Version and variant of a UUID that is made by a rule of its own. */
-    private static final long MADE_ID = 0x8000;
+    /** The version bits of a version 8 (custom) UUID, used for a replaced transaction id. */
+    private static final long CUSTOM_UUID_VERSION = 0x8000;
 
     private final FrameEncoder encoder = new FrameEncoder();
 
     /**
-     * Puts a copy of the frame at the reader into a buffer, with the gap to the next one.
+     * Copies the reader's frame to a buffer, erasing the events that match {@code isErased}.
      *
-     * @param isErased tells the events to erase, at which the reader stands
-     * @param lengthBytes least length of the copy, which is filled up with zeros
-     * @param stamp of the copy
-     * @return where the zeros begin
+     * @param lengthBytes minimum length of the copy, which is padded with zeros
+     * @return the buffer position at which the padding starts
      */
     public int putWithout(
             FrameReader frame,
@@ -34,11 +32,7 @@ public final class FrameEraser {
         return putWithout(frame, isErased, /* isExpired= */ _ -> false, lengthBytes, target, stamp);
     }
 
-    /**
-     * Does the same, and marks events as expired.
-     *
-     * @param isExpired tells these, which are erased, too
-     */
+    /** Copies the reader's frame, erasing matching events and also flagging expired ones. */
     public int putWithout(
             FrameReader frame,
             Predicate<FrameReader> isErased,
@@ -52,15 +46,15 @@ public final class FrameEraser {
         frame.rewindEvents();
         while (frame.nextEvent()) {
             int event = target.position();
-            boolean isToExpire = isExpired.test(frame);
-            boolean isToErase = isToExpire || (!frame.isErased() && isErased.test(frame));
+            boolean shouldExpire = isExpired.test(frame);
+            boolean shouldErase = shouldExpire || (!frame.isErased() && isErased.test(frame));
             frame.copyEvent(target);
-            if (isToErase) {
+            if (shouldErase) {
                 target.putInt(event + EventLayout.PAYLOAD_LENGTH_OFFSET, 0)
                         .putInt(event + EventLayout.METADATA_LENGTH_OFFSET, 0)
                         .putShort(
                                 event + EventLayout.FLAGS_OFFSET,
-                                isToExpire ? EventLayout.EXPIRED : EventLayout.ERASED)
+                                shouldExpire ? EventLayout.EXPIRED : EventLayout.ERASED)
                         .position(
                                 event
                                         + EventLayout.FIXED_LENGTH
@@ -74,7 +68,7 @@ public final class FrameEraser {
         if (frame.kind() == FrameKind.EVENTS && !frame.hasSalt()) {
             target.putLong(
                             start + FrameLayout.TRANSACTION_ID_OFFSET,
-                            (long) frame.partitionId() << Integer.SIZE | MADE_ID)
+                            (long) frame.partitionId() << Integer.SIZE | CUSTOM_UUID_VERSION)
                     .putLong(
                             start + FrameLayout.TRANSACTION_ID_OFFSET + Long.BYTES,
                             Long.MIN_VALUE | frame.logIndex());
@@ -87,7 +81,7 @@ public final class FrameEraser {
         return contentEnd;
     }
 
-    /** Puts a copy of the frame that begins a segment, with the time of an erasure. */
+    /** Copies a segment's checkpoint frame, and sets its time of last erasure. */
     public void putCheckpoint(
             FrameReader frame, long erasedNanos, ByteBuffer target, FrameStamp stamp) {
         int start = target.position();

@@ -2,27 +2,27 @@ package io.sierra.storage.segment;
 
 import org.jspecify.annotations.Nullable;
 
-/** Contents of a frame. The codes are on disk and never change. */
+/** The type of a frame. The codes are stored on disk and must never change. */
 public enum FrameKind {
     /** The events of one transaction. */
     EVENTS(1),
-    /** The first frame of a new leader's term; it has an index but no events. */
+    /** The first entry of a new leader's term, which has a log index but no events. */
     TERM_START(2),
-    /** Positions of the bucket's partitions when the segment began; its first frame. */
+    /** A segment's first frame, with the log position of each partition at that time. */
     CHECKPOINT(3),
-    /** Durable end of the segment when the bucket went idle, and nothing else. */
+    /** Records only how far the segment is durable; written when the bucket becomes idle. */
     DURABLE_END(4),
-    /** Replacement of permanently lost entries of a partition, so that its log continues. */
+    /** A marker that replaces permanently lost entries, so that the log can continue. */
     LOST(5),
-    /** Replacement of other bytes that were damaged. */
+    /** Padding that replaces bytes which belong to no log entry, such as a corrupt range. */
     FILLER(6),
-    /** Replicas that decide about the partition from here on; an entry without events. */
+    /** An entry without events that sets the partition's voters from this log index on. */
     CONFIGURATION(7),
-    /** Promises of replicas, and their last configurations. */
+    /** The promised term and latest configuration of each replica. */
     REPLICAS(8),
-    /** The events of one transaction, of which some are erased. */
+    /** The events of one transaction, at least one of which is erased. */
     ERASED(9),
-    /** A run of entries whose events have expired; laid out like {@link #LOST}. */
+    /** A marker for a range of entries whose events have expired; laid out like {@link #LOST}. */
     GONE(10);
 
     private final int code;
@@ -35,22 +35,21 @@ public enum FrameKind {
         return code;
     }
 
-    /** Whether frames of this kind stand in a partition's log, with index and chain. */
+    /** Returns true if such frames are log entries, with a log index and a chain digest. */
     public boolean isLogEntry() {
         return hasEvents() || this == TERM_START || isHole() || this == CONFIGURATION;
     }
 
-    /** Whether frames of this kind stand for entries that are not there. */
+    /** Returns true if such frames are markers for lost or expired entries. */
     public boolean isHole() {
         return this == LOST || this == GONE;
     }
 
-    /** Whether frames of this kind hold events. */
     public boolean hasEvents() {
         return this == EVENTS || this == ERASED;
     }
 
-    /** The kind with this code, or null if there is none. */
+    /** Returns the kind with the given on-disk code, or null if the code is unknown. */
     static @Nullable FrameKind ofCode(int code) {
         return switch (code) {
             case 1 -> EVENTS;

@@ -1,14 +1,13 @@
 package io.sierra.storage.segment;
 
 /**
- * Offsets of the fields of a frame: one entry of the log, usually the events of one transaction.
- * docs/internals/file-format.md#frame-header has the table of their meanings.
+ * Field offsets of a frame header. A frame is one log entry, usually one transaction. See
+ * docs/internals/file-format.md#frame-header for the meaning of the fields.
  *
- * <p>The checksums and {@code durableEnd} belong to this copy of the frame, {@code watermark} to
- * the moment it was written; all the rest is the same on every replica and is what the digest
- * covers. A frame that stands for lost entries has other fields from 72 on: {@link LostEntries}.
- * One with erased events has the digest of the original in the place of the salt: {@link
- * FrameEraser}.
+ * <p>The checksums, {@code durableEnd} and {@code watermark} differ between replicas. All other
+ * fields are identical everywhere and covered by the digest. A loss marker redefines the fields
+ * from offset 72 ({@link LostEntries}). An erased frame stores the original digest in the salt
+ * field ({@link FrameEraser}).
  */
 final class FrameLayout {
     static final int MAGIC = 0x454D5246;
@@ -34,7 +33,7 @@ final class FrameLayout {
 
     private FrameLayout() {}
 
-    /** The least multiple of the alignment that is not below {@code offset}. */
+    /** Rounds an offset up to a multiple of {@link #ALIGNMENT_BYTES}. */
     static long align(long offset) {
         return (offset + ALIGNMENT_BYTES - 1) & -ALIGNMENT_BYTES;
     }

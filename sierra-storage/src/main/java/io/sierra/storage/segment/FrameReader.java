@@ -14,8 +14,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one frame at a time, in place, and the events in it. Checksums are verified on the way to
- * every frame. Not for use by several threads.
+ * A zero-copy flyweight over one frame at a time, with a cursor over the frame's events. Checksums
+ * are verified on every move to a frame. Not thread-safe.
  */
 public final class FrameReader {
     static final ValueLayout.OfInt INT =
@@ -23,19 +23,19 @@ public final class FrameReader {
     static final ValueLayout.OfLong LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-    /** Bytes before a frame's body. */
+    /** Length of a frame header. */
     public static final int HEADER_BYTES = FrameLayout.HEADER_LENGTH;
 
-    /** Room for places of events when the first is noted. */
-    private static final int FIRST_PASSED = 16;
+    /** Initial capacity of {@link #eventOffsets}. */
+    private static final int INITIAL_OFFSET_CAPACITY = 16;
 
-    /** Finding at a place where a frame could begin. */
+    /** The result of validating the bytes at an offset where a frame could start. */
     public enum Verdict {
-        /** A frame as it was written. */
+        /** Header and body are intact. */
         VALID,
-        /** A frame whose header can be trusted and whose body cannot. */
+        /** The header is intact, but the body is corrupt. */
         DAMAGED_BODY,
-        /** Nothing that can be trusted: no frame, or one with a damaged header. */
+        /** There is no frame, or its header is corrupt. */
         NO_FRAME
     }
 
@@ -44,7 +44,7 @@ public final class FrameReader {
     /** Buffer for {@link MappedPages#requireReadable}. */
     private final byte[] probe = new byte[1];
 
-    /** Null until it is needed; most readers never need it. */
+    /** Created lazily, because most readers never need it. */
     private @Nullable StreamIdCache streamIds;
 
     /** Null unless the file is on slow storage. */
@@ -55,30 +55,30 @@ public final class FrameReader {
     private MemorySegment data;
 
     /**
-     * The same bytes from {@link #viewStart} on, the frame among them. A start reads many frames
-     * before the code for that is compiled, and until then a buffer is several times as fast.
+     * A buffer over {@link #data} from {@link #viewStart} on, which includes the current frame.
+     * Recovery reads many frames before JIT compilation, when a buffer is several times faster.
      */
     private ByteBuffer view;
 
     private long viewStart;
 
-    /** File offset at which {@link #data} begins; all other offsets in here count from there. */
+    /** File offset at which {@link #data} starts. All other offset fields are relative to it. */
     private long base;
 
-    /** Whether the segment's file goes on with zeros behind {@link #data}. */
-    private boolean isBeforeZeros;
+    /** True if the file logically continues with zeros after {@link #data}. */
+    private boolean hasImplicitZeros;
 
     private long frame;
     private int eventIndex;
     private long event;
     private long nextEvent;
 
-    /** Offsets of the first {@link #passedCount} events, counted from the frame. */
-    private long[] passed = {};
+    /** Offsets, relative to the frame, of the first {@link #cachedEventCount} events. */
+    private long[] eventOffsets = {};
 
-    private int passedCount;
+    private int cachedEventCount;
 
-    /** A reader of the bytes of this segment. */
+    /** Creates a reader over a segment's bytes; {@code file} is the name for error messages. */
     public FrameReader(SegmentId segment, String file, MemorySegment data) {
         this.segment = segment;
         this.file = file;
@@ -92,10 +92,9 @@ public final class FrameReader {
     }
 
     /**
-     * Continues with another part of the same segment, before the first event of the same frame.
+     * Switches to another window of the same segment, staying on the frame but rewinding it.
      *
-     * @param part bytes of the segment's file
-     * @param fileOffset where they begin; a multiple of 8
+     * @param fileOffset offset at which {@code part} starts; a multiple of 8
      */
     void wrapPart(MemorySegment part, long fileOffset) {
         frame += base - fileOffset;
@@ -106,20 +105,20 @@ public final class FrameReader {
     }
 
     /**
-     * Continues with another part of the same segment. What the file has behind it is zero, and not
-     * there: of a frame that ends with zeros, the part may have less.
+     * Switches to a stored range of a packed segment. The bytes after the range are implicitly
+     * zero, so a frame that ends in zeros may extend beyond it.
      */
     public void wrapPiece(MemorySegment piece, long fileOffset) {
         wrapPart(piece, fileOffset);
-        isBeforeZeros = true;
+        hasImplicitZeros = true;
     }
 
-    /** Has the pages of each frame fetched before it {@linkplain #look looks} at them. */
+    /** Makes {@link #look} fetch each frame's pages from slow storage before reading them. */
     public void fetchFrom(SlowPages pages) {
         slowPages = pages;
     }
 
-    /** Name of the file, for people. */
+    /** Returns the file name for use in messages. */
     public String file() {
         return file;
     }
@@ -129,19 +128,19 @@ public final class FrameReader {
     }
 
     /**
-     * Moves to the frame at this offset, before its first event.
+     * Moves to the frame at an offset, before its first event.
      *
-     * @throws CorruptSegmentException if there is no frame as it was written
+     * @throws CorruptSegmentException if there is no valid frame at the offset
      */
     public void moveTo(long fileOffset) throws CorruptSegmentException {
         try {
             Verdict verdict = look(fileOffset);
             if (verdict != Verdict.VALID) {
-                // A page error may have caused this verdict, but never a checksum that fits.
+                // An unreadable page can make a valid frame look corrupt, but never the reverse.
                 MappedPages.throwPendingError();
                 throw verdict == Verdict.DAMAGED_BODY
-                        ? damagedBody(fileOffset)
-                        : noFrame(fileOffset);
+                        ? corruptBodyError(fileOffset)
+                        : noFrameError(fileOffset);
             }
         } catch (InternalError e) {
             throw new CorruptSegmentException(
@@ -150,7 +149,7 @@ public final class FrameReader {
         }
     }
 
-    /** Moves to this offset and returns the finding there. */
+    /** Moves to an offset, and validates the frame there. */
     public Verdict look(long fileOffset) {
         if (slowPages != null) {
             return fetchAndLook(fileOffset, slowPages);
@@ -168,9 +167,9 @@ public final class FrameReader {
         return lookAtBody();
     }
 
-    /** Returns the finding here if {@link #lookAtHeader} has found a header. */
+    /** Validates the frame's body, after {@link #lookAtHeader} has found a valid header. */
     Verdict lookAtBody() {
-        if (frame + lengthBytes() > data.byteSize() && !isBeforeZeros) {
+        if (frame + lengthBytes() > data.byteSize() && !hasImplicitZeros) {
             return Verdict.NO_FRAME;
         }
         if (frame + lengthBytes() > viewEnd()) {
@@ -180,34 +179,30 @@ public final class FrameReader {
         return bodyChecksum() == expected ? Verdict.VALID : Verdict.DAMAGED_BODY;
     }
 
-    /**
-     * Moves to this offset and looks at the header alone; the body need not be there.
-     *
-     * @return bytes of the frame, or -1 if there is no header that can be trusted
-     */
+    /** Moves to an offset and validates only the header; returns the frame length, or -1. */
     long lookAtHeader(long fileOffset) {
-        place(fileOffset);
-        boolean trusted =
+        seek(fileOffset);
+        boolean isValid =
                 frame + FrameLayout.HEADER_LENGTH <= data.byteSize()
                         && intAt(frame + FrameLayout.MAGIC_OFFSET) == FrameLayout.MAGIC
                         && headerChecksum() == intAt(frame + FrameLayout.HEADER_CHECKSUM_OFFSET)
                         && FrameKind.ofCode(shortAt(frame + FrameLayout.KIND_OFFSET)) != null
                         && lengthBytes() >= FrameLayout.HEADER_LENGTH;
-        return trusted ? lengthBytes() : -1;
+        return isValid ? lengthBytes() : -1;
     }
 
     /**
-     * Whether the file ends where this log entry does. No writer leaves that: there is room for one
-     * more frame after each entry, and an orderly stop writes a durable end there before it cuts
-     * the file.
+     * Returns true if this frame is a log entry that ends exactly at the end of the file, which
+     * implies truncation. A writer always allocates space for one more frame after an entry, and a
+     * clean shutdown writes a durable-end frame there before it shortens the file.
      */
     public boolean isEntryAtEndOf(long fileLengthBytes) {
         return kind().isLogEntry() && nextFileOffset() >= fileLengthBytes;
     }
 
     /**
-     * The error to report for a frame that the file ends within, or that is missing after an
-     * {@linkplain #isEntryAtEndOf entry at the end}.
+     * Creates the exception for a file that is truncated within a frame, or right after a
+     * {@linkplain #isEntryAtEndOf log entry}.
      */
     public CorruptSegmentException cutOff(long fileOffset) {
         if (lookAtHeader(fileOffset) >= 0 && kind() == FrameKind.FILLER) {
@@ -226,9 +221,9 @@ public final class FrameReader {
                 "beyond its end: the file was truncated");
     }
 
-    private void place(long fileOffset) {
+    private void seek(long fileOffset) {
         frame = fileOffset - base;
-        passedCount = 0;
+        cachedEventCount = 0;
         rewindEvents();
         if (frame < data.byteSize()
                 && (frame < viewStart || frame + FrameLayout.HEADER_LENGTH > viewEnd())) {
@@ -245,9 +240,9 @@ public final class FrameReader {
         viewStart = start;
     }
 
-    /** The error to report for a frame that {@link #look} found to have a damaged body. */
-    CorruptSegmentException damagedBody(long fileOffset) {
-        place(fileOffset);
+    /** Creates the exception for a frame whose body {@link #look} found to be corrupt. */
+    CorruptSegmentException corruptBodyError(long fileOffset) {
+        seek(fileOffset);
         return new CorruptSegmentException(
                 file,
                 fileOffset,
@@ -256,9 +251,9 @@ public final class FrameReader {
                 Integer.toHexString(bodyChecksum()));
     }
 
-    /** The error to report for a place at which {@link #look} found no frame. */
-    CorruptSegmentException noFrame(long fileOffset) {
-        place(fileOffset);
+    /** Creates the exception for an offset at which {@link #look} found no frame. */
+    CorruptSegmentException noFrameError(long fileOffset) {
+        seek(fileOffset);
         if (frame + FrameLayout.HEADER_LENGTH > data.byteSize()) {
             return new CorruptSegmentException(
                     file, fileOffset, "frame header", "inside the file", "beyond its end");
@@ -283,12 +278,12 @@ public final class FrameReader {
         return base + frame;
     }
 
-    /** Offset at which the next frame begins, if there is one. */
+    /** Returns the aligned offset after this frame, where the next frame would start. */
     public long nextFileOffset() {
         return FrameLayout.align(base + frame + lengthBytes());
     }
 
-    /** Bytes that the frame takes in its file, the gap to the next one included. */
+    /** Returns the size of the frame in its file, including alignment padding. */
     public int storedBytes() {
         return (int) FrameLayout.align(lengthBytes());
     }
@@ -310,29 +305,27 @@ public final class FrameReader {
         return longAt(frame + FrameLayout.LOG_INDEX_OFFSET);
     }
 
-    /**
-     * Index of the last entry that the frame stands for, which may be several lost or gone ones.
-     */
+    /** Returns the last log index that the frame covers; a lost or expired range has several. */
     public long lastLogIndex() {
         return kind().isHole() ? transactionIdMostSignificantBits() : logIndex();
     }
 
-    /** Exclusive end of the sequences that the frame stands for: its events', or a hole's. */
+    /** Returns the exclusive end of the sequences that the frame's events or marker cover. */
     public long endSequence() {
         return kind().isHole()
                 ? transactionIdLeastSignificantBits()
                 : firstSequence() + eventCount();
     }
 
-    /** Versions that a {@linkplain FrameKind#isHole hole} names. */
+    /** Returns the stream versions listed in a {@linkplain FrameKind#isHole marker frame}. */
     public List<LostEntries.Versions> lostVersions() {
-        // A packed file leaves out a body of zeros.
+        // A packed file does not store a body that is all zeros.
         long stored = Math.min(lengthBytes(), data.byteSize() - frame);
         return LostEntries.decodeBody(
                 data, frame + FrameLayout.HEADER_LENGTH, stored - FrameLayout.HEADER_LENGTH);
     }
 
-    /** The entries that a {@linkplain FrameKind#isHole hole} stands for. */
+    /** Returns the entries that a {@linkplain FrameKind#isHole marker frame} replaces. */
     public LostEntries hole() {
         return new LostEntries(
                 partitionId(),
@@ -346,7 +339,7 @@ public final class FrameReader {
                 lostVersions());
     }
 
-    /** Term of the leader that made the entry. */
+    /** Returns the term of the leader that created the entry. */
     public long term() {
         return longAt(frame + FrameLayout.TERM_OFFSET);
     }
@@ -355,37 +348,33 @@ public final class FrameReader {
         return longAt(frame + FrameLayout.FIRST_SEQUENCE_OFFSET);
     }
 
-    /** Digest of the partition's entry before. */
+    /** Returns the digest of the partition's previous entry. */
     public int chain() {
         return intAt(frame + FrameLayout.CHAIN_OFFSET);
     }
 
-    /** Durable end of the segment when the frame was made. */
+    /** Returns the offset up to which the segment was durable when the frame was written. */
     public long durableEnd() {
         return longAt(frame + FrameLayout.DURABLE_END_OFFSET);
     }
 
-    /** Watermark of the partition when the frame was made. */
+    /** Returns the partition's watermark at the time the frame was written. */
     public long watermark() {
         return longAt(frame + FrameLayout.WATERMARK_OFFSET);
     }
 
-    /** High half of the transaction's UUID. */
     public long transactionIdMostSignificantBits() {
         return longAt(frame + FrameLayout.TRANSACTION_ID_OFFSET);
     }
 
-    /** Low half of the transaction's UUID. */
     public long transactionIdLeastSignificantBits() {
         return longAt(frame + FrameLayout.TRANSACTION_ID_OFFSET + Long.BYTES);
     }
 
-    /** High half of the partition key. */
     public long partitionKeyMostSignificantBits() {
         return longAt(frame + FrameLayout.PARTITION_KEY_OFFSET);
     }
 
-    /** Low half of the partition key. */
     public long partitionKeyLeastSignificantBits() {
         return longAt(frame + FrameLayout.PARTITION_KEY_OFFSET + Long.BYTES);
     }
@@ -396,7 +385,7 @@ public final class FrameReader {
     }
 
     public boolean hasPartitionKey(PartitionKey key) {
-        // Without a branch: compiled code gives up each time that an untaken one is taken.
+        // Branch-free, because JIT-compiled code deoptimizes when a never-taken branch is taken.
         return ((partitionKeyMostSignificantBits() ^ key.mostSignificantBits())
                         | (partitionKeyLeastSignificantBits() ^ key.leastSignificantBits()))
                 == 0;
@@ -406,7 +395,7 @@ public final class FrameReader {
         return hasPartitionKey(streamId.defaultPartitionKey());
     }
 
-    /** The digest that the partition's next entry carries as its chain. */
+    /** Returns this entry's digest, which the partition's next entry stores as its chain. */
     public int digest() {
         if (kind().isHole()) {
             return (int) partitionKeyMostSignificantBits();
@@ -415,7 +404,7 @@ public final class FrameReader {
             return intAt(frame + FrameLayout.SALT_OFFSET);
         }
         long body = frame + FrameLayout.HEADER_LENGTH;
-        checksum.startAnywhere();
+        checksum.startUnseeded();
         addToChecksum(
                 frame + FrameLayout.LENGTH_OFFSET,
                 FrameLayout.DURABLE_END_OFFSET - FrameLayout.LENGTH_OFFSET);
@@ -426,12 +415,12 @@ public final class FrameReader {
         return checksum.value();
     }
 
-    /** The positions in a frame of kind {@link FrameKind#CHECKPOINT}. */
+    /** Decodes the body of a {@link FrameKind#CHECKPOINT} frame. */
     public List<Checkpoint.Position> checkpoint() {
         return Checkpoint.decode(data, frame + FrameLayout.HEADER_LENGTH);
     }
 
-    /** The states in a frame of kind {@link FrameKind#REPLICAS}. */
+    /** Decodes the body of a {@link FrameKind#REPLICAS} frame. */
     public List<ReplicaState> replicas() {
         return ReplicaState.decode(body());
     }
@@ -442,32 +431,24 @@ public final class FrameReader {
         return copyOf(offset, (int) lengthBytes() - FrameLayout.HEADER_LENGTH);
     }
 
-    /**
-     * Moves to a frame that was just made, without verifying it.
-     *
-     * @param part bytes of the frame and nothing else
-     * @param fileOffset place where the frame belongs
-     */
+    /** Moves to the single, newly encoded frame in {@code part}, without verifying it. */
     public void standAt(SegmentId newSegment, MemorySegment part, long fileOffset) {
         segment = newSegment;
         wrapPart(part, fileOffset);
-        place(fileOffset);
+        seek(fileOffset);
     }
 
-    /**
-     * Length of the frames after one of kind {@link FrameKind#CHECKPOINT} that hold entries which
-     * were unconfirmed when the segment began.
-     */
+    /** For a checkpoint frame, returns the length of the uncommitted entries carried over. */
     public long carriedBytes() {
         return transactionIdMostSignificantBits();
     }
 
-    /** Time of the last erasure in a segment, in the frame that it begins with; 0 if none was. */
+    /** For a checkpoint frame, returns the time of the segment's last erasure, or 0. */
     public long erasedNanos() {
         return transactionIdLeastSignificantBits();
     }
 
-    /** Puts the frame as it is stored into {@code target}, without the gap to the next one. */
+    /** Copies the stored frame to {@code target}, without its alignment padding. */
     public void copyFrame(ByteBuffer target) {
         copy(frame, (int) lengthBytes(), target);
     }
@@ -480,7 +461,7 @@ public final class FrameReader {
         return intAt(frame + FrameLayout.BODY_CHECKSUM_OFFSET);
     }
 
-    /** Moves to the frame's next event, if it has one. */
+    /** Moves to the frame's next event; returns false if there is none. */
     public boolean nextEvent() {
         if (eventIndex + 1 >= eventCount()) {
             return false;
@@ -503,10 +484,7 @@ public final class FrameReader {
         nextEvent = frame + FrameLayout.HEADER_LENGTH;
     }
 
-    /**
-     * Whether an event of the frame is in a stream whose id {@linkplain StreamId#isLong is long}.
-     * Moves before the first event.
-     */
+    /** Returns true if an event has a {@linkplain StreamId#isLong long} stream id. Rewinds. */
     public boolean hasLongStreamId() {
         boolean isFound = false;
         while (!isFound && kind().hasEvents() && nextEvent()) {
@@ -516,41 +494,41 @@ public final class FrameReader {
         return isFound;
     }
 
-    /** Index of the current event in the frame, from 0 on; -1 before the first. */
+    /** Returns the zero-based index of the current event in the frame; -1 before the first. */
     public int eventIndex() {
         return eventIndex;
     }
 
     /**
-     * Moves to an event of the frame. It remembers the places of the events that it passes, so that
-     * a frame is read backwards as fast.
-     *
-     * @param index from 0 on, below {@link #eventCount}
+     * Moves to the event at a zero-based index below {@link #eventCount}. Offsets of skipped events
+     * are cached, so that reading a frame backwards is as fast as reading it forwards.
      */
     public void moveToEvent(int index) {
         if (index != eventIndex + 1) {
-            int known = Math.min(index, Math.max(passedCount - 1, 0));
+            int known = Math.min(index, Math.max(cachedEventCount - 1, 0));
             eventIndex = known - 1;
-            nextEvent = frame + (known == 0 ? FrameLayout.HEADER_LENGTH : passed[known]);
+            nextEvent = frame + (known == 0 ? FrameLayout.HEADER_LENGTH : eventOffsets[known]);
             while (eventIndex + 1 < index) {
-                notePassed();
+                cacheNextEventOffset();
                 var _ = nextEvent();
             }
-            notePassed();
+            cacheNextEventOffset();
         }
         if (!nextEvent()) {
             throw new IllegalArgumentException("event " + index + " of " + eventCount());
         }
     }
 
-    /** Notes the place of the next event. */
-    private void notePassed() {
-        if (eventIndex + 1 == passedCount) {
-            if (passedCount == passed.length) {
-                passed = Arrays.copyOf(passed, Math.max(2 * passedCount, FIRST_PASSED));
+    private void cacheNextEventOffset() {
+        if (eventIndex + 1 == cachedEventCount) {
+            if (cachedEventCount == eventOffsets.length) {
+                eventOffsets =
+                        Arrays.copyOf(
+                                eventOffsets,
+                                Math.max(2 * cachedEventCount, INITIAL_OFFSET_CAPACITY));
             }
-            passed[passedCount] = nextEvent - frame;
-            passedCount++;
+            eventOffsets[cachedEventCount] = nextEvent - frame;
+            cachedEventCount++;
         }
     }
 
@@ -563,12 +541,10 @@ public final class FrameReader {
         return base + event;
     }
 
-    /** High half of the event's id. */
     public long eventIdMostSignificantBits() {
         return longAt(event + EventLayout.EVENT_ID_OFFSET);
     }
 
-    /** Low half of the event's id. */
     public long eventIdLeastSignificantBits() {
         return longAt(event + EventLayout.EVENT_ID_OFFSET + Long.BYTES);
     }
@@ -577,32 +553,31 @@ public final class FrameReader {
         return longAt(event + EventLayout.STREAM_VERSION_OFFSET);
     }
 
-    /** Time of the event since the Unix epoch. */
+    /** Returns the event's timestamp in nanoseconds since the Unix epoch. */
     public long timestampNanos() {
         return longAt(event + EventLayout.TIMESTAMP_OFFSET);
     }
 
-    /** Whether its metadata and payload are erased. */
+    /** Returns true if the event's metadata and payload have been erased. */
     public boolean isErased() {
         return (shortAt(event + EventLayout.FLAGS_OFFSET) & EventLayout.ERASED) != 0;
     }
 
-    /** Whether it has expired, and is only there because others of its transaction have not. */
+    /** Returns true if the event has expired, but remains because its frame has live events. */
     public boolean isExpired() {
         return shortAt(event + EventLayout.FLAGS_OFFSET) == EventLayout.EXPIRED;
     }
 
-    /** Puts all of the event as it is stored into {@code target}. */
+    /** Copies the stored bytes of the current event to {@code target}. */
     void copyEvent(ByteBuffer target) {
         copy(event, (int) (nextEvent - event), target);
     }
 
-    /** Puts the header of the frame as it is stored into {@code target}. */
     void copyHeader(ByteBuffer target) {
         copy(frame, FrameLayout.HEADER_LENGTH, target);
     }
 
-    /** Whether the digest covers a secret. */
+    /** Returns true if the frame's digest covers a secret salt. */
     boolean hasSalt() {
         return intAt(frame + FrameLayout.SALT_OFFSET) != 0;
     }
@@ -623,62 +598,53 @@ public final class FrameReader {
         return intAt(event + EventLayout.PAYLOAD_LENGTH_OFFSET);
     }
 
-    /** Puts the stream id into {@code target}. */
     public void copyStreamId(ByteBuffer target) {
         copy(streamIdOffset(), streamIdLengthBytes(), target);
     }
 
-    /** Puts the stream id into an array from {@code index} on. */
     public void copyStreamId(byte[] target, int index) {
         copy(streamIdOffset(), streamIdLengthBytes(), target, index);
     }
 
-    /** Puts the name into {@code target}. */
     public void copyName(ByteBuffer target) {
         copy(streamIdOffset() + streamIdLengthBytes(), nameLengthBytes(), target);
     }
 
-    /** Puts the name into an array from {@code index} on. */
     public void copyName(byte[] target, int index) {
         copy(streamIdOffset() + streamIdLengthBytes(), nameLengthBytes(), target, index);
     }
 
-    /** Puts the metadata into {@code target}. */
     public void copyMetadata(ByteBuffer target) {
         copy(metadataOffset(), metadataLengthBytes(), target);
     }
 
-    /** Puts the metadata into an array from {@code index} on. */
     public void copyMetadata(byte[] target, int index) {
         copy(metadataOffset(), metadataLengthBytes(), target, index);
     }
 
-    /** Puts the payload into {@code target}. */
     public void copyPayload(ByteBuffer target) {
         copy(metadataOffset() + metadataLengthBytes(), payloadLengthBytes(), target);
     }
 
-    /** Puts the payload into an array from {@code index} on. */
     public void copyPayload(byte[] target, int index) {
         copy(metadataOffset() + metadataLengthBytes(), payloadLengthBytes(), target, index);
     }
 
-    /** The metadata in place. */
+    /** Returns a view of the event's metadata, without copying. */
     public MemorySegment metadata() {
         return data.asSlice(metadataOffset(), metadataLengthBytes());
     }
 
-    /** The payload in place. */
+    /** Returns a view of the event's payload, without copying. */
     public MemorySegment payload() {
         return data.asSlice(metadataOffset() + metadataLengthBytes(), payloadLengthBytes());
     }
 
-    /** Whether the event is of the stream with this name. */
     public boolean hasStreamId(byte[] utf8) {
         return equal(streamIdOffset(), streamIdLengthBytes(), utf8);
     }
 
-    /** The stream id's bytes, copied. */
+    /** Returns a copy of the stream id's UTF-8 bytes. */
     public byte[] streamIdBytes() {
         return copyOf(streamIdOffset(), streamIdLengthBytes());
     }
@@ -690,7 +656,7 @@ public final class FrameReader {
         return streamIds.of(streamIdBytes());
     }
 
-    /** Whether the event has exactly this name, metadata and payload. */
+    /** Returns true if the event has exactly this name, metadata and payload. */
     public boolean hasContent(byte[] name, byte[] metadata, byte[] payload) {
         long nameOffset = streamIdOffset() + streamIdLengthBytes();
         return equal(nameOffset, nameLengthBytes(), name)
@@ -698,7 +664,7 @@ public final class FrameReader {
                 && equal(metadataOffset() + metadataLengthBytes(), payloadLengthBytes(), payload);
     }
 
-    /** Length of the frame, header and body, without the gap to the next one. */
+    /** Returns the length of the frame's header and body, without alignment padding. */
     public long lengthBytes() {
         return Integer.toUnsignedLong(intAt(frame + FrameLayout.LENGTH_OFFSET));
     }
@@ -715,7 +681,7 @@ public final class FrameReader {
     private int bodyChecksum() {
         long body = frame + FrameLayout.HEADER_LENGTH;
         long end = Math.min(frame + lengthBytes(), data.byteSize());
-        // The pages of the header have been read before.
+        // The header's pages have already been checked.
         requirePages(MappedPages.startOfPage(data, body), end);
         checksum.startAt(segment, fileOffset());
         addToChecksum(body, end - body);
@@ -727,7 +693,7 @@ public final class FrameReader {
         checksum.add(view, (int) (offset - viewStart), (int) lengthBytes);
     }
 
-    /** Checks pages first: a checksum of one that the disk cannot read would end the process. */
+    /** Probes mapped pages first, because checksumming an unreadable page would crash the JVM. */
     private void requirePages(long start, long end) {
         if (data.isMapped()) {
             MappedPages.requireReadable(data, start, end, probe);
@@ -794,7 +760,7 @@ public final class FrameReader {
     public void wrap(SegmentId newSegment, String newFile, MemorySegment newData) {
         segment = newSegment;
         file = newFile;
-        isBeforeZeros = false;
+        hasImplicitZeros = false;
         wrapPart(newData, 0);
     }
 }

@@ -9,13 +9,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds frames in the file of a segment, after damage too. Bytes that the disk cannot read are
- * damage like any other. For one thread.
+ * Finds frames in a segment file, and resynchronizes after corruption. Disk read errors are treated
+ * as corruption. Not thread-safe.
  */
 public final class FrameSearch implements AutoCloseable {
-    private static final long NOTHING = Long.MAX_VALUE;
+    private static final long NOT_FOUND = Long.MAX_VALUE;
 
-    /** Block that every disk reads as a whole or not at all. */
+    /** The unit that every disk reads either completely or not at all. */
     private static final int SECTOR_BYTES = 512;
 
     private static final MemorySegment ZEROS = MemorySegment.ofArray(new byte[1 << 16]);
@@ -23,50 +23,43 @@ public final class FrameSearch implements AutoCloseable {
     private final FileWindow window;
     private final FrameReader frame;
 
-    /** Offset from which on everything is known to be zero. */
+    /** Offset after which the file is known to contain only zeros. */
     private long contentEnd = Long.MAX_VALUE;
 
-    /** Exclusive end of the frame that was last seen to be valid. */
+    /** Exclusive end of the most recently validated frame. */
     private long validEnd = -1;
 
-    /** See {@link #expectLossFrom}; -1 if nothing is known to be lost. */
+    /** The offset passed to {@link #expectLossFrom}; -1 if no loss is known. */
     private long knownLoss = -1;
 
-    /** See {@link #expectFramesUpTo}. */
+    /** The offset passed to {@link #expectFramesUpTo}. */
     private long provenEnd;
 
-    /** Generation of the window's bytes that {@link #frame} reads. */
-    private int wrapped;
+    /** The window generation that {@link #frame} currently wraps. */
+    private int wrappedGeneration;
 
-    /** Start of the last search of {@link #nextValid}, up to {@code foundAt}, exclusive. */
+    /** Start of the last {@link #nextValid} search, whose result is cached in {@link #foundAt}. */
     private long searchedFrom = Long.MAX_VALUE;
 
-    /** Result of that search; {@link #NOTHING} if there is nothing more. */
+    /** Result of the last search; {@link #NOT_FOUND} if no valid frame follows. */
     private long foundAt;
 
-    /**
-     * A search that reads through a window, which is closed with it.
-     *
-     * @param file its name, for people
-     */
+    /** Creates a search that owns and closes a window; {@code file} is the name for messages. */
     public FrameSearch(SegmentId segment, String file, FileWindow window) {
         this.window = window;
         this.frame = new FrameReader(segment, file, MemorySegment.NULL);
     }
 
-    /** A search in a file, which is closed with it. */
+    /** Creates a search that owns and closes a file. */
     public FrameSearch(SegmentId segment, DeviceFile file) {
         this(segment, file.name(), new FileWindow(file));
     }
 
-    /**
-     * A search in a file to which nobody else writes, and which is closed with it. Zeros at its end
-     * are read once.
-     */
+    /** Creates a search that owns a file nobody writes to; trailing zeros are read only once. */
     public static FrameSearch inQuietFile(SegmentId segment, DeviceFile file) throws IOException {
         FrameSearch search = new FrameSearch(segment, file);
         try {
-            search.passZerosAtEnd();
+            search.findContentEnd();
             return search;
         } catch (IOException | RuntimeException e) {
             search.close();
@@ -74,7 +67,7 @@ public final class FrameSearch implements AutoCloseable {
         }
     }
 
-    private void passZerosAtEnd() throws IOException {
+    private void findContentEnd() throws IOException {
         contentEnd = lengthBytes();
         while (contentEnd > 0) {
             long start = (contentEnd - 1) / FileWindow.CHUNK_BYTES * FileWindow.CHUNK_BYTES;
@@ -85,22 +78,22 @@ public final class FrameSearch implements AutoCloseable {
         }
     }
 
-    /** Offset from which on all is known to be zero; {@link Long#MAX_VALUE} if none is. */
+    /** Returns the offset after which only zeros follow, or {@link Long#MAX_VALUE} if unknown. */
     public long contentEnd() {
         return contentEnd;
     }
 
-    /** The reader. {@link #look} moves it; after any other method it may stand anywhere. */
+    /** Returns the frame reader, whose position is defined only right after {@link #look}. */
     public FrameReader frame() {
         return frame;
     }
 
-    /** Current length of the file. */
+    /** Returns the current length of the file. */
     public long lengthBytes() throws IOException {
         return window.fileLengthBytes();
     }
 
-    /** Moves to this offset and returns the finding there. */
+    /** Moves to an offset, and validates the frame there. */
     public Verdict look(long fileOffset) throws IOException {
         cover(fileOffset, FrameLayout.HEADER_LENGTH);
         long length = frame.lookAtHeader(fileOffset);
@@ -116,19 +109,19 @@ public final class FrameSearch implements AutoCloseable {
     }
 
     private boolean cover(long fileOffset, long lengthBytes) throws IOException {
-        boolean isThere = window.cover(fileOffset, lengthBytes);
-        if (wrapped != window.generation()) {
+        boolean isAvailable = window.cover(fileOffset, lengthBytes);
+        if (wrappedGeneration != window.generation()) {
             frame.wrapPart(window.bytes(), window.start());
-            wrapped = window.generation();
+            wrappedGeneration = window.generation();
         }
-        return isThere;
+        return isAvailable;
     }
 
     /**
-     * Offset at which the next frame may begin after damage at the last {@link #look}. Apparent
-     * frames in a damaged body are a client's payload. A frame with a readable header is damage by
-     * itself: the bytes after it are looked at next, or a loss there would be put down to this
-     * frame's partition.
+     * Returns the offset at which to resume after the last {@link #look} found corruption. A
+     * corrupt body is skipped as a whole, because anything in it that looks like a frame is client
+     * payload. The bytes after it are examined separately, so that further corruption is not
+     * attributed to this frame's partition.
      */
     public long after(Verdict verdict) {
         return verdict == Verdict.DAMAGED_BODY
@@ -137,8 +130,9 @@ public final class FrameSearch implements AutoCloseable {
     }
 
     /**
-     * End of the damage at the last {@link #look}: the end of that frame if its header can be read,
-     * as there may be more damage, of another partition; else the next valid frame, or -1.
+     * Returns the end of the corruption that the last {@link #look} found. With an intact header
+     * this is the frame's end, since another partition's frame may be corrupt next. Otherwise it is
+     * the next valid frame, or -1.
      */
     public long damageEnd(Verdict verdict) throws IOException {
         long after = after(verdict);
@@ -146,15 +140,15 @@ public final class FrameSearch implements AutoCloseable {
     }
 
     /**
-     * Offset of the first valid frame that begins at {@code from} or later, or -1 if there is none.
-     * For many damaged frames in a row the search is made once.
+     * Returns the offset of the first valid frame at or after {@code from}, or -1. The result is
+     * cached, so a series of corrupt frames is searched only once.
      */
     public long nextValid(long from) throws IOException {
         if (from < searchedFrom || from > foundAt) {
             foundAt = searchValid(from);
             searchedFrom = from;
         }
-        return foundAt == NOTHING ? -1 : foundAt;
+        return foundAt == NOT_FOUND ? -1 : foundAt;
     }
 
     private long searchValid(long from) throws IOException {
@@ -166,12 +160,12 @@ public final class FrameSearch implements AutoCloseable {
             }
             offset = skipZeros(after(verdict));
         }
-        return NOTHING;
+        return NOT_FOUND;
     }
 
     /**
-     * Whether there is more than a crash during roll-over leaves. Bytes that the disk cannot read
-     * may be more, and count as such.
+     * Returns true if the segment holds more than a crash during a segment roll would leave.
+     * Unreadable bytes count as content.
      *
      * @param headEnd largest offset at which the first frame after a checkpoint can begin
      */
@@ -182,7 +176,7 @@ public final class FrameSearch implements AutoCloseable {
                         || window.problemIn(0, headEnd) != null);
     }
 
-    /** Whether frames that were to be carried over are missing, with nothing written after them. */
+    /** Returns true if some carried-over entries are missing, and nothing follows them. */
     private boolean lacksCarriedEntries() throws IOException {
         FrameWalk frames = FrameWalk.upTo(this, FrameWalk.UNKNOWN_END);
         if (!frames.nextIfValid() || frame.kind() != FrameKind.CHECKPOINT) {
@@ -197,7 +191,7 @@ public final class FrameSearch implements AutoCloseable {
         return false;
     }
 
-    /** Largest {@code durableEnd} in the valid frames from {@code from} on, or -1 without any. */
+    /** Returns the largest {@code durableEnd} of the valid frames from an offset on, or -1. */
     public long largestDurableEnd(long from) throws IOException {
         long largest = -1;
         FrameWalk frames = FrameWalk.upTo(this, FrameWalk.UNKNOWN_END).from(from);
@@ -207,25 +201,25 @@ public final class FrameSearch implements AutoCloseable {
         return largest;
     }
 
-    /** Notes that a {@link Bookmark} proves all before this offset durable: no log ends there. */
+    /** Declares that a {@link Bookmark} proves the log durable up to this offset. */
     public void expectFramesUpTo(long fileOffset) {
         provenEnd = fileOffset;
     }
 
-    /** Whether a frame had been written here, whatever is there now. */
+    /** Returns true if a frame is known to have been written at this offset. */
     boolean isFrameExpectedAt(long fileOffset) throws IOException {
-        // A segment that has begun has a checkpoint.
+        // Every started segment has a checkpoint.
         return fileOffset == SegmentHeader.LENGTH_BYTES
                 || fileOffset < provenEnd
                 || isLossKnownAt(fileOffset);
     }
 
-    /** Whether nobody else writes to the file. */
+    /** Returns true if the file has no concurrent writer. */
     boolean isQuiet() {
         return contentEnd != Long.MAX_VALUE;
     }
 
-    /** Positions of the partitions when the segment began; null if its checkpoint is damaged. */
+    /** Returns the positions in the segment's checkpoint, or null if the checkpoint is corrupt. */
     public @Nullable List<Checkpoint.Position> checkpoint() throws IOException {
         return look(SegmentHeader.LENGTH_BYTES) == Verdict.VALID
                         && frame.kind() == FrameKind.CHECKPOINT
@@ -233,7 +227,7 @@ public final class FrameSearch implements AutoCloseable {
                 : null;
     }
 
-    /** The error to report for a segment without a {@link #checkpoint}. */
+    /** Creates the exception for a segment without a valid {@link #checkpoint}. */
     public CorruptSegmentException checkpointProblem() throws IOException {
         long first = SegmentHeader.LENGTH_BYTES;
         return look(first) == Verdict.VALID
@@ -242,12 +236,12 @@ public final class FrameSearch implements AutoCloseable {
                 : problemAt(first);
     }
 
-    /** Whether everything from {@code from} to the end of the file is zero. */
+    /** Returns true if the file contains only zeros from {@code from} to its end. */
     public boolean isZeroFrom(long from) throws IOException {
         return skipZeros(from) < 0;
     }
 
-    /** The first multiple of 8 from which on not all is zero, or -1 if the file ends before. */
+    /** Returns the 8-byte-aligned offset of the next non-zero byte, or -1 if there is none. */
     public long skipZeros(long from) throws IOException {
         long offset = from;
         while (offset < contentEnd && cover(offset, 1)) {
@@ -264,28 +258,25 @@ public final class FrameSearch implements AutoCloseable {
     }
 
     /**
-     * Whether the file ends within a frame that begins here. No writer does that, not even one that
-     * is killed: room is allocated before a frame is written, so the file was longer.
+     * Returns true if the file ends within the frame at this offset, which implies truncation. Not
+     * even a crash causes this, because space is allocated before a frame is written.
      */
-    private boolean isCutOff(long fileOffset) throws IOException {
+    private boolean isTruncated(long fileOffset) throws IOException {
         boolean hasHeader = cover(fileOffset, FrameLayout.HEADER_LENGTH);
-        long left = lengthBytes() - fileOffset; // after that look, as the file may grow
+        long left = lengthBytes() - fileOffset; // read second, since the file may grow
         return hasHeader
                 ? frame.lookAtHeader(fileOffset) > left
                 : left < FrameLayout.HEADER_LENGTH && !isZeroFrom(fileOffset);
     }
 
-    /**
-     * Declares an invalid frame that begins here, or before, to be lost, whatever it looks like:
-     * the disk was once unable to read it.
-     */
+    /** Treats any invalid frame at or before this offset as lost, due to an earlier read error. */
     public void expectLossFrom(long fileOffset) {
         knownLoss = fileOffset;
     }
 
     /**
-     * Whether a loss was declared for this place and still holds. If the frame before it is valid
-     * and ends in the same sector, that sector has been read, and zeros there were written.
+     * Returns true if a declared loss still applies to this offset. It does not if the offset holds
+     * zeros in the same sector as the preceding valid frame, since that sector was readable.
      */
     public boolean isLossKnownAt(long fileOffset) throws IOException {
         boolean isRead = fileOffset == validEnd && fileOffset % SECTOR_BYTES != 0;
@@ -293,16 +284,17 @@ public final class FrameSearch implements AutoCloseable {
     }
 
     /**
-     * Tells corruption from a truncated tail.
+     * Classifies an invalid frame as the end of the log, a torn write, or corruption.
      *
-     * @param verdict result of {@link #look} at this place, before the search for {@code nextValid}
-     * @param nextValid the first valid frame after it, or -1
-     * @param largestDurableEnd in that frame and those after it
+     * @param verdict result of {@link #look} at this offset, before the search for {@code
+     *     nextValid}
+     * @param nextValid offset of the next valid frame, or -1
+     * @param largestDurableEnd the result of {@link #largestDurableEnd} from that frame on
      */
     public Interruption interruptionAt(
             long fileOffset, Verdict verdict, long nextValid, long largestDurableEnd)
             throws IOException {
-        // The frame here is unreadable, or one that might have proved that it was durable.
+        // Either this frame is unreadable, or a later frame that could prove it durable.
         boolean isUnreadable =
                 skipZeros(fileOffset) == fileOffset
                         && window.problemIn(fileOffset, Long.MAX_VALUE) != null;
@@ -316,43 +308,39 @@ public final class FrameSearch implements AutoCloseable {
                     ? Interruption.CORRUPTION
                     : Interruption.TORN_TAIL;
         }
-        if (fileOffset == SegmentHeader.LENGTH_BYTES || isCutOff(fileOffset)) {
+        if (fileOffset == SegmentHeader.LENGTH_BYTES || isTruncated(fileOffset)) {
             return Interruption.ROT_TO_THE_END;
         }
         return isZeroFrom(fileOffset) ? Interruption.END : Interruption.TORN_TAIL;
     }
 
-    /** Exclusive end of the frame here, or of its header if that cannot be trusted. */
+    /** Returns the exclusive end of the frame at an offset, or of its header if that is corrupt. */
     private long endAt(long fileOffset) throws IOException {
         return look(fileOffset) == Verdict.NO_FRAME
                 ? fileOffset + FrameLayout.HEADER_LENGTH
                 : frame.nextFileOffset();
     }
 
-    /** The error to report for a place that is not {@link Verdict#VALID}. */
+    /** Creates the exception for an offset that has no valid frame. */
     public CorruptSegmentException problemAt(long fileOffset) throws IOException {
         return problemAt(fileOffset, endAt(fileOffset));
     }
 
-    /**
-     * The error to report for damage whose end is known.
-     *
-     * @param end exclusive
-     */
+    /** Creates the exception for the corrupt range from {@code start} to {@code end}, exclusive. */
     public CorruptSegmentException problemAt(long start, long end) throws IOException {
         String unreadable = window.problemIn(start, end);
         if (unreadable != null) {
             return new CorruptSegmentException(unreadable);
         }
         if (look(start) == Verdict.DAMAGED_BODY) {
-            return frame.damagedBody(start);
+            return frame.corruptBodyError(start);
         }
-        boolean isCutOff = isCutOff(start);
+        boolean isTruncated = isTruncated(start);
         cover(start, FrameLayout.HEADER_LENGTH);
-        return isCutOff ? frame.cutOff(start) : frame.noFrame(start);
+        return isTruncated ? frame.cutOff(start) : frame.noFrameError(start);
     }
 
-    /** Forgets the bytes that were read: the next look reads the file again. */
+    /** Discards the buffered bytes, so that the next access reads the file again. */
     public void forget() {
         window.forget();
         searchedFrom = Long.MAX_VALUE;

@@ -1,10 +1,10 @@
 package io.sierra.storage.segment;
 
 /**
- * Fields of a frame about its own copy and moment, not about the entry in it.
+ * The header fields that are specific to one stored copy of a frame, and not to its log entry.
  *
- * @param fileOffset at which the frame begins; a multiple of 8
+ * @param fileOffset offset at which the frame starts; a multiple of 8
  * @param durableEnd exclusive file offset up to which the segment is known to be durable
- * @param watermark of the frame's partition
+ * @param watermark current watermark of the frame's partition
  */
 public record FrameStamp(SegmentId segment, long fileOffset, long durableEnd, long watermark) {}

@@ -5,38 +5,37 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Steps through the frames of one segment, verifies each, and goes on after damage. No other class
- * goes from a frame to the next one, so all agree on what is a frame, damage, or the end. For one
- * thread.
+ * Iterates over a segment's frames, verifying each and continuing after corruption. All scans use
+ * this class, so they agree on what is a frame, corruption, or the end. Not thread-safe.
  *
- * <p>A server may append to the newest segment meanwhile: the walk sees all that was there at its
- * start, and perhaps some of what has come since.
+ * <p>A server may append concurrently. The walk sees every frame that existed when it started, and
+ * possibly some later frames.
  */
 public final class FrameWalk implements AutoCloseable {
-    /** In the place of an end that has to be found by reading. */
+    /** Passed as the data end if the end must be found by reading. */
     public static final long UNKNOWN_END = -1;
 
-    /** Kinds of files, by how their frames may end. */
-    private enum Ending {
-        /** With the last frame: all was durable before the next segment began. */
+    /** The kind of file being scanned, which determines how its frames may legally end. */
+    private enum FileKind {
+        /** Ends with a complete frame, because it was synced before the next segment started. */
         SEALED,
-        /** With a truncated tail, too, but never with an entry: see {@link Interruption}. */
+        /** May end in a torn write, but never right after a log entry; see {@link Interruption}. */
         NEWEST,
-        /** With a truncated tail, or anywhere between two frames. */
+        /** May end in a torn write, or between any two frames. */
         COPY
     }
 
     private final FrameSearch search;
     private final FrameReader frame;
-    private final Ending ending;
+    private final FileKind fileKind;
     private final long dataEnd;
     private long offset = SegmentHeader.LENGTH_BYTES;
     private long largestDurableEnd = -1;
 
-    /** Offset of a valid frame known after the damage, should there be more damage before it. */
+    /** Offset of the next known valid frame, reused if more corruption precedes it. */
     private long knownValid = -1;
 
-    /** Exclusive end of the last frame if that is a log entry, or -1. */
+    /** Exclusive end of the last frame if it was a log entry; otherwise -1. */
     private long entryEnd = -1;
 
     private @Nullable DamagedRange damage;
@@ -44,42 +43,42 @@ public final class FrameWalk implements AutoCloseable {
     private boolean hasTornTail;
     private boolean hasLostItsEnd;
 
-    private FrameWalk(FrameSearch search, Ending ending, long dataEnd) {
+    private FrameWalk(FrameSearch search, FileKind fileKind, long dataEnd) {
         this.search = search;
         this.frame = search.frame();
-        this.ending = ending;
+        this.fileKind = fileKind;
         this.dataEnd = dataEnd;
     }
 
     /**
-     * A walk over frames that were all durable. It closes the search when it is closed.
+     * Creates a walk over frames that were all durable. Closing the walk closes the search.
      *
-     * @param dataEnd exclusive; {@link #UNKNOWN_END} to go on until only zeros are left
+     * @param dataEnd exclusive; {@link #UNKNOWN_END} to continue until only zeros remain
      */
     public static FrameWalk upTo(FrameSearch search, long dataEnd) {
-        return new FrameWalk(search, Ending.SEALED, dataEnd);
+        return new FrameWalk(search, FileKind.SEALED, dataEnd);
     }
 
-    /** The same over the newest segment of a bucket. */
+    /** Creates a walk over a bucket's newest segment, which may end in a torn write. */
     public static FrameWalk ofNewest(FrameSearch search) {
-        return new FrameWalk(search, Ending.NEWEST, UNKNOWN_END);
+        return new FrameWalk(search, FileKind.NEWEST, UNKNOWN_END);
     }
 
-    /** The same over a file that may be any segment, or a part of one. */
+    /** Creates a walk over a copy of any segment, which may be incomplete. */
     public static FrameWalk ofCopy(FrameSearch search) {
-        return new FrameWalk(search, Ending.COPY, UNKNOWN_END);
+        return new FrameWalk(search, FileKind.COPY, UNKNOWN_END);
     }
 
-    /** Goes on at the frame that begins here. */
+    /** Makes the walk continue with the frame at the given offset. */
     public FrameWalk from(long fileOffset) {
         offset = fileOffset;
         return this;
     }
 
     /**
-     * Goes to the next {@link #frame} or {@link #damage}; false at the end.
+     * Advances to the next {@link #frame} or {@link #damage}; returns false at the end.
      *
-     * @throws IOException if the file cannot be read at all; not for damaged contents
+     * @throws IOException if the file cannot be read at all, but not for corrupt contents
      */
     public boolean next() throws IOException {
         if (isAtEnd()) {
@@ -87,17 +86,19 @@ public final class FrameWalk implements AutoCloseable {
         }
         Verdict verdict = search.look(offset);
         if (verdict == Verdict.VALID) {
-            return passFrame();
+            return acceptFrame();
         }
-        return ending == Ending.SEALED ? onProblemInSealed(verdict) : onProblemInNewest(verdict);
+        return fileKind == FileKind.SEALED
+                ? onProblemInSealed(verdict)
+                : onProblemInNewest(verdict);
     }
 
-    /** Goes to the next frame if that is valid, and else stays where it is. */
+    /** Advances and returns true if the next frame is valid; otherwise does not move. */
     public boolean nextIfValid() throws IOException {
-        return !isAtEnd() && search.look(offset) == Verdict.VALID && passFrame();
+        return !isAtEnd() && search.look(offset) == Verdict.VALID && acceptFrame();
     }
 
-    /** Goes to the next valid frame, past anything else; false if there is none. */
+    /** Advances to the next valid frame, skipping corruption; returns false if there is none. */
     public boolean nextValid() throws IOException {
         if (nextIfValid()) {
             return true;
@@ -111,7 +112,7 @@ public final class FrameWalk implements AutoCloseable {
         return hasEnded || (dataEnd != UNKNOWN_END && offset >= dataEnd);
     }
 
-    private boolean passFrame() {
+    private boolean acceptFrame() {
         damage = null;
         offset = frame.nextFileOffset();
         entryEnd = frame.kind().isLogEntry() ? offset : -1;
@@ -124,26 +125,26 @@ public final class FrameWalk implements AutoCloseable {
         }
         long next = search.damageEnd(verdict);
         long last = dataEnd == UNKNOWN_END ? FrameLayout.align(search.lengthBytes()) : dataEnd;
-        return passDamage(next < 0 ? last : Math.min(next, last));
+        return reportCorruption(next < 0 ? last : Math.min(next, last));
     }
 
     private boolean onProblemInNewest(Verdict verdict) throws IOException {
         long after = search.after(verdict);
         if (offset < knownValid && offset < largestDurableEnd) {
-            // This was seen before the last look at the file, so it was durable by then.
-            return passDamage(verdict == Verdict.DAMAGED_BODY ? after : knownValid);
+            // An earlier read proved this offset durable, so it cannot be a write in progress.
+            return reportCorruption(verdict == Verdict.DAMAGED_BODY ? after : knownValid);
         }
         if (search.isZeroFrom(offset) && !search.isFrameExpectedAt(offset)) {
-            // These were zeros when they were read. A writer may have gone on since, and looking
-            // again would only chase it.
-            return endsWithEntry() ? passRest() : end();
+            // The rest was zeros when read. A writer may have appended since, but rereading would
+            // only chase the writer.
+            return endsWithEntry() ? reportCorruptTail() : end();
         }
         long next = search.nextValid(after);
         if (next >= 0 && largestDurableEnd < 0) {
-            largestDurableEnd = search.largestDurableEnd(next); // the same for all later ones
+            largestDurableEnd = search.largestDurableEnd(next); // valid for later offsets too
         }
         if (!search.isQuiet()) {
-            search.forget(); // a writer may have written here; durable bytes are there by now
+            search.forget(); // reread: a concurrent write may have completed
             if (nextIfValid()) {
                 return true;
             }
@@ -154,21 +155,21 @@ public final class FrameWalk implements AutoCloseable {
                 hasTornTail = true;
                 yield end();
             }
-            case ROT_TO_THE_END -> passRest();
+            case ROT_TO_THE_END -> reportCorruptTail();
             case CORRUPTION -> {
                 knownValid = next;
-                // After a damaged body there may be more damage, of another partition.
-                yield passDamage(verdict == Verdict.DAMAGED_BODY ? after : next);
+                // Another partition's frame may be corrupt right after this corrupt body.
+                yield reportCorruption(verdict == Verdict.DAMAGED_BODY ? after : next);
             }
         };
     }
 
     /**
-     * Whether the file was cut off after an entry, see {@link FrameReader#isEntryAtEndOf}, or
-     * within the next frame's checksums, whose first bytes may be zero.
+     * Returns true if the file was truncated right after an entry ({@link
+     * FrameReader#isEntryAtEndOf}), or within the next frame's checksums, which may start with 0.
      */
     private boolean endsWithEntry() throws IOException {
-        return ending == Ending.NEWEST
+        return fileKind == FileKind.NEWEST
                 && offset == entryEnd
                 && offset + FrameLayout.MAGIC_OFFSET > search.lengthBytes();
     }
@@ -178,13 +179,13 @@ public final class FrameWalk implements AutoCloseable {
         return false;
     }
 
-    private boolean passRest() throws IOException {
+    private boolean reportCorruptTail() throws IOException {
         hasEnded = true;
         hasLostItsEnd = true;
-        return passDamage(search.lengthBytes());
+        return reportCorruption(search.lengthBytes());
     }
 
-    private boolean passDamage(long end) throws IOException {
+    private boolean reportCorruption(long end) throws IOException {
         CorruptSegmentException problem =
                 endsWithEntry() ? frame.cutOff(offset) : search.problemAt(offset, end);
         DamagedRange.Header header =
@@ -207,32 +208,31 @@ public final class FrameWalk implements AutoCloseable {
         return true;
     }
 
-    /** The frame that the last step came to, if it found no damage; only until the next one. */
+    /** Returns the current frame, valid until the next step and only if there is no corruption. */
     public FrameReader frame() {
         return frame;
     }
 
-    /** Damage that the last step found; null if it found a frame. */
+    /** Returns the corrupt range that the last step found, or null if it found a valid frame. */
     public @Nullable DamagedRange damage() {
         return damage;
     }
 
-    /** Offset of the next frame, if any; after the last step, the exclusive end of the frames. */
+    /** Returns the offset of the next frame or, after the last step, the end of all frames. */
     public long fileOffset() {
         return offset;
     }
 
-    /** Whether a truncated tail follows the end: bytes that were never acknowledged. */
+    /** Returns true if the frames are followed by a torn write, which was never acknowledged. */
     public boolean hasTornTail() {
         return hasTornTail;
     }
 
-    /** Whether the damage that was found last has taken the end of the log, which nobody knows. */
+    /** Returns true if the last corruption reaches the file's end, so the log end is unknown. */
     public boolean hasLostItsEnd() {
         return hasLostItsEnd;
     }
 
-    /** The search that it reads with. */
     public FrameSearch search() {
         return search;
     }

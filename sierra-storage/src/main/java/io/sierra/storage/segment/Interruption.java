@@ -1,25 +1,24 @@
 package io.sierra.storage.segment;
 
 /**
- * Reason why no valid frame begins at a place p in the newest segment, where the next one should.
+ * The reason why the newest segment has no valid frame at the offset where the next should be.
  *
- * <p>A write that was never synced may be on disk in part: a truncated tail, never acknowledged. A
- * frame that was durable and no longer verifies is corruption, and may have been acknowledged.
- * Every frame holds the durable end of its segment when it was made, and the largest such end in
- * any valid frame after p decides. docs/internals/recovery.md#torn-write-or-corruption has all
- * rules in their order.
+ * <p>An unsynced write may be partly on disk; this torn write was never acknowledged. A durable
+ * frame that fails verification is corruption, and may have been acknowledged. Every frame records
+ * how far the segment was durable, so the largest such offset in any later valid frame decides. See
+ * docs/internals/recovery.md#torn-write-or-corruption for the full rules.
  */
 public enum Interruption {
-    /** Nothing was written there. */
+    /** The log ends here; nothing more was written. */
     END,
 
-    /** An unfinished write; it and everything after it may be cut. */
+    /** An incomplete write, which may be truncated together with everything after it. */
     TORN_TAIL,
 
     /** Corruption of data that may have been acknowledged; the log continues after it. */
     CORRUPTION,
 
-    /** Corruption of such data whose end is unknown. */
+    /** Corruption of possibly acknowledged data that leaves the end of the log unknown. */
     ROT_TO_THE_END;
 
     /**

@@ -3,12 +3,12 @@ package io.sierra.storage.segment;
 import io.sierra.protocol.id.PartitionKey;
 
 /**
- * An entry of a partition's log, without its events: the fields that are the same on every replica.
+ * The header fields of a log entry that are identical on every replica.
  *
  * @param logIndex 1-based
- * @param firstSequence of the entry's first event, or of the next event if it has none
- * @param chain digest of the entry before, 0 for the first
- * @param salt secret that keeps the digest from telling what erased events were; 0 if there is none
+ * @param firstSequence sequence of the entry's first event, or the next sequence if it has none
+ * @param chain digest of the previous entry; 0 for the first entry
+ * @param salt secret that keeps the digest from revealing erased contents; 0 if there is none
  */
 public record LogEntry(
         FrameKind kind,
@@ -24,7 +24,7 @@ public record LogEntry(
         int salt) {
     private static final PartitionKey NO_KEY = new PartitionKey(0, 0);
 
-    /** An entry without a salt: it has no contents that anybody could want to erase. */
+    /** Creates an entry without a salt, for contents that never need to be erased. */
     public LogEntry(
             FrameKind kind,
             int partitionId,
@@ -50,12 +50,12 @@ public record LogEntry(
                 /* salt= */ 0);
     }
 
-    /** Header fields of a frame that is no entry of a log. */
+    /** Returns the header fields for a frame that is not a log entry. */
     static LogEntry none(FrameKind kind) {
         return new LogEntry(kind, 0, 0, 0, 0, 0, 0, 0, 0, NO_KEY);
     }
 
-    /** Header fields of a checkpoint. */
+    /** Returns the header fields for a checkpoint frame. */
     static LogEntry checkpoint(long carriedBytes) {
         return new LogEntry(FrameKind.CHECKPOINT, 0, 0, 0, 0, 0, 0, carriedBytes, 0, NO_KEY);
     }

@@ -7,27 +7,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Permanently lost entries of a partition, which a frame replaces: the log continues after it as if
- * they were there. Only a repair writes such a frame, because somebody has accepted the loss.
- * docs/internals/file-format.md#lost-and-gone-frames has the table of its fields, three of which
- * replace others of the header.
+ * A range of permanently lost entries of one partition. A repair replaces them with a marker frame
+ * once an operator accepts the loss, and the log continues after the marker. See
+ * docs/internals/file-format.md#lost-and-gone-frames for the layout.
  *
- * <p>There is a frame for each partition: without a body it takes no more room than any entry had,
- * so it fits wherever one was. It names the exact loss and not an upper limit, which would hide
- * later damage of the same partition. Readers find it through the index, so that no list of holes
- * beside the log can disagree with it.
+ * <p>Each affected partition gets its own marker. A marker without a body fits wherever an entry
+ * was, and is zero-padded to the length that it replaces. It records the exact loss, because an
+ * upper bound would hide later corruption. Readers find markers through the index, so there is no
+ * separate list of gaps that could disagree with the log.
  *
- * <p>A {@linkplain FrameKind#GONE run of expired entries} has the same fields. Its versions are
- * last ones of their streams, which would be given again if nothing named them.
+ * <p>An {@linkplain FrameKind#GONE expired range} has the same fields. It lists the last versions
+ * of its streams, which would otherwise be assigned again.
  *
- * <p>The rest of the body is zero: the frame is as long as the bytes that it replaces.
- *
- * @param logIndex of the first lost entry
- * @param lastLogIndex of the last one, inclusive
- * @param term of the entry before
- * @param chain digest of the entry before, 0 if there is none
- * @param digest of the last lost entry, if a later one tells it; else the same as the chain
- * @param versions that are known to be lost; there may be more
+ * @param logIndex index of the first lost entry
+ * @param lastLogIndex index of the last lost entry, inclusive
+ * @param term term of the previous entry
+ * @param chain digest of the previous entry; 0 if there is none
+ * @param digest digest of the last lost entry if a later entry records it; otherwise the chain
+ * @param versions the stream versions known to be lost; may be incomplete
  */
 public record LostEntries(
         int partitionId,
@@ -43,7 +40,7 @@ public record LostEntries(
     private static final int VERSIONS_LENGTH = 32;
     private static final long INT_MASK = 0xFFFF_FFFFL;
 
-    /** Versions of a stream, {@code count} of them from the first one on. */
+    /** A range of {@code count} consecutive versions of one stream. */
     public record Versions(long keyHigh, long keyLow, long firstVersion, int count) {}
 
     public LostEntries {
@@ -60,7 +57,6 @@ public record LostEntries(
         versions = List.copyOf(versions);
     }
 
-    /** A copy with these versions. */
     public LostEntries withVersions(List<Versions> lostVersions) {
         return new LostEntries(
                 partitionId,
@@ -74,7 +70,7 @@ public record LostEntries(
                 lostVersions);
     }
 
-    /** The same entries without those before an index, which follow another log's end. */
+    /** Returns the suffix of this range that continues a log at the given position. */
     public LostEntries from(long newLogIndex, long newFirstSequence, int newChain) {
         return new LostEntries(
                 partitionId,
@@ -88,14 +84,14 @@ public record LostEntries(
                 List.of());
     }
 
-    /** Least length of a frame for these entries. */
+    /** Returns the minimum length of a marker frame for this range. */
     public long lengthBytes() {
         return FrameLayout.HEADER_LENGTH
                 + (versions.isEmpty() ? 0 : COUNT_LENGTH)
                 + (long) versions.size() * VERSIONS_LENGTH;
     }
 
-    /** Number of its versions for which a frame of this length has room. */
+    /** Returns how many of the version ranges fit into a frame of the given length. */
     public int versionsThatFit(long lengthBytes) {
         return Math.clamp(
                 (lengthBytes - FrameLayout.HEADER_LENGTH - COUNT_LENGTH) / VERSIONS_LENGTH,
@@ -103,9 +99,7 @@ public record LostEntries(
                 versions.size());
     }
 
-    /**
-     * Sequences, or log indexes if these are more, see {@link SegmentHeader#withLossAcceptedAt}.
-     */
+    /** Returns the number of lost sequences or lost log indexes, whichever is larger. */
     public long numbers() {
         return Math.max(endSequence - firstSequence, lastLogIndex + 1 - logIndex);
     }

@@ -7,15 +7,14 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * State that a replica has to remember besides its log. A frame of kind {@link FrameKind#REPLICAS}
- * holds it: a new one for each promise, and one at the beginning of each segment for all partitions
- * of the bucket that have any.
+ * The durable state of a replica, apart from its log. A {@link FrameKind#REPLICAS} frame is written
+ * for each new promise, and at the start of each segment for all replicated partitions.
  *
- * @param promised term; the replica takes part in no earlier one
+ * @param promised the promised term; the replica rejects leaders of earlier terms
  * @param configurationIndex log index of {@code configuration}; 0 if the frame has none
- * @param configuration the last one that was confirmed, as its entry holds it
- * @param watermark exclusive end of the sequences that were confirmed by then; 0 if the frame has
- *     none. Without it a start would not know whether the last entries were acknowledged
+ * @param configuration the last committed configuration, encoded as in its log entry
+ * @param watermark exclusive end of the committed sequences, or 0 if not recorded; tells recovery
+ *     whether the last entries were acknowledged
  */
 public record ReplicaState(
         int partitionId,
@@ -25,14 +24,14 @@ public record ReplicaState(
         long watermark) {
     private static final int FIXED_LENGTH = 2 * Integer.BYTES + 2 * Long.BYTES;
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] NO_CONFIGURATION = {};
 
-    /** State with a promise and a watermark only. */
+    /** Returns a state with only a promised term and a watermark. */
     public static ReplicaState of(int partitionId, long promised, long watermark) {
-        return new ReplicaState(partitionId, promised, 0, NOTHING, watermark);
+        return new ReplicaState(partitionId, promised, 0, NO_CONFIGURATION, watermark);
     }
 
-    private ReplicaState confirmedUpTo(long end) {
+    private ReplicaState withWatermark(long end) {
         return new ReplicaState(partitionId, promised, configurationIndex, configuration, end);
     }
 
@@ -52,7 +51,7 @@ public record ReplicaState(
                     .putLong(state.configurationIndex)
                     .put(state.configuration);
         }
-        states.forEach(state -> buffer.putLong(state.watermark)); // old versions do not look here
+        states.forEach(state -> buffer.putLong(state.watermark)); // older releases ignore these
     }
 
     static List<ReplicaState> decode(byte[] body) {
@@ -68,8 +67,8 @@ public record ReplicaState(
             states.add(
                     new ReplicaState(partitionId, promised, configurationIndex, configuration, 0));
         }
-        if (buffer.hasRemaining()) { // old versions have written nothing more
-            states.replaceAll(state -> state.confirmedUpTo(buffer.getLong()));
+        if (buffer.hasRemaining()) { // older releases wrote no watermarks
+            states.replaceAll(state -> state.withWatermark(buffer.getLong()));
         }
         return states;
     }
@@ -88,6 +87,6 @@ public record ReplicaState(
      */
     @Deprecated
     public static ReplicaState promise(int partitionId, long promised) {
-        return new ReplicaState(partitionId, promised, 0, NOTHING, /* watermark= */ 0);
+        return new ReplicaState(partitionId, promised, 0, NO_CONFIGURATION, /* watermark= */ 0);
     }
 }

@@ -6,8 +6,8 @@ import java.security.SecureRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * Makes salts for the digests of frames, see {@link FrameEraser}. Draws many at once: each append
- * needs one. Not for use by several threads.
+ * Generates the salts for frame digests; see {@link FrameEraser}. Random bytes are drawn in
+ * batches, because every append needs a salt. Not thread-safe.
  */
 public final class Salts {
     private static final int DRAWN_BYTES = 4_096;
@@ -15,20 +15,16 @@ public final class Salts {
 
     private final RandomGenerator source;
     private final byte[] drawn = new byte[DRAWN_BYTES];
-    private final ByteBuffer left = ByteBuffer.wrap(drawn).position(DRAWN_BYTES);
+    private final ByteBuffer unused = ByteBuffer.wrap(drawn).position(DRAWN_BYTES);
 
-    /**
-     * Salts from a source.
-     *
-     * @param source a {@link SecureRandom}, unless it is for a test
-     */
+    /** Creates a generator. Outside of tests, {@code source} must be a {@link SecureRandom}. */
     public Salts(RandomGenerator source) {
         this.source = source;
     }
 
     /**
-     * A source for one store. The JVM's default one has state that all users share, and a full heap
-     * in the middle of a draw can break it until the process ends.
+     * Returns a private random source for one store. The JVM's default source has shared state,
+     * which an OutOfMemoryError during a draw can corrupt for the life of the process.
      */
     public static SecureRandom newSource() {
         SecureRandom shared = new SecureRandom();
@@ -43,15 +39,15 @@ public final class Salts {
         }
     }
 
-    /** The next salt; never 0. */
+    /** Returns the next salt, which is never 0. */
     public int next() {
         int salt = 0;
         while (salt == 0) {
-            if (!left.hasRemaining()) {
+            if (!unused.hasRemaining()) {
                 source.nextBytes(drawn);
-                left.clear();
+                unused.clear();
             }
-            salt = left.getInt();
+            salt = unused.getInt();
         }
         return salt;
     }

@@ -4,10 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
-/**
- * CRC-32C (Castagnoli) over parts of buffers, seeded with the place where the bytes belong. Not for
- * use by several threads.
- */
+/** A CRC-32C over buffer ranges, optionally seeded with their position. Not thread-safe. */
 final class SegmentChecksum {
     private static final byte[] ZEROS = new byte[1024];
 
@@ -15,7 +12,7 @@ final class SegmentChecksum {
     private final ByteBuffer seed =
             ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
-    /** Starts a checksum for bytes of this segment at this offset. */
+    /** Starts a checksum that is seeded with a segment and a file offset. */
     SegmentChecksum startAt(SegmentId segment, long fileOffset) {
         crc.reset();
         seed.clear().putLong(segment.checksumSeed()).putLong(fileOffset);
@@ -23,15 +20,15 @@ final class SegmentChecksum {
         return this;
     }
 
-    /** Starts a checksum that is the same wherever the bytes are. */
-    SegmentChecksum startAnywhere() {
+    /** Starts a checksum that does not depend on where the bytes are stored. */
+    SegmentChecksum startUnseeded() {
         crc.reset();
         return this;
     }
 
     /**
-     * Adds bytes of {@code buffer}, whose position and limit it leaves as they are. In a mapped one
-     * all pages must have been read before.
+     * Adds a range of a buffer, preserving its position and limit. The pages of a mapped buffer
+     * must already have been checked to be readable.
      */
     SegmentChecksum add(ByteBuffer buffer, int offset, int lengthBytes) {
         int position = buffer.position();
@@ -42,13 +39,11 @@ final class SegmentChecksum {
         return this;
     }
 
-    /** Adds bytes of an array. */
     SegmentChecksum add(byte[] bytes, int offset, int lengthBytes) {
         crc.update(bytes, offset, lengthBytes);
         return this;
     }
 
-    /** Adds zeros. */
     void addZeros(long count) {
         for (long left = count; left > 0; left -= ZEROS.length) {
             crc.update(ZEROS, 0, (int) Math.min(left, ZEROS.length));

@@ -8,8 +8,8 @@ import java.nio.ByteOrder;
 import java.util.UUID;
 
 /**
- * First {@value #LENGTH_BYTES} bytes of a {@code data.evts} file, written once.
- * docs/internals/file-format.md#segment-header has the table of the fields.
+ * The first {@value #LENGTH_BYTES} bytes of a {@code data.evts} file, written once. See
+ * docs/internals/file-format.md#segment-header for the fields.
  */
 public record SegmentHeader(
         SegmentId segment,
@@ -36,7 +36,7 @@ public record SegmentHeader(
     private static final int LOSS_ACCEPTED_OFFSET = STORE_ID_OFFSET + 2 * Long.BYTES;
     private static final int LOST_NUMBERS_OFFSET = LOSS_ACCEPTED_OFFSET + Long.BYTES;
 
-    /** The header of a segment in which nothing was ever lost. */
+    /** Returns the header of a segment without accepted losses. */
     public static SegmentHeader of(
             SegmentId segment, UUID storeId, long createdAtNanos, long previousDataEnd) {
         return new SegmentHeader(
@@ -49,12 +49,7 @@ public record SegmentHeader(
                 /* lostNumbers= */ 0);
     }
 
-    /**
-     * The header of the same segment after a loss is accepted now.
-     *
-     * @param numbers additional sequences, or log indexes if these are more, that frames for lost
-     *     entries in the segment stand for
-     */
+    /** Returns a copy that records a newly accepted loss of {@link LostEntries#numbers} numbers. */
     public SegmentHeader withLossAcceptedAt(long nowNanos, long numbers) {
         return new SegmentHeader(
                 segment,
@@ -66,26 +61,22 @@ public record SegmentHeader(
                 lostNumbers + numbers);
     }
 
-    /**
-     * The header of the same segment after it gets frames of a copy, some for lost entries.
-     *
-     * @param copy header of the copy
-     */
+    /** Returns a copy that includes the losses of a segment copy from which frames are restored. */
     public SegmentHeader withLossesOf(SegmentHeader copy) {
         if (copy.lossAcceptedNanos == lossAcceptedNanos) {
-            return this; // it counts them already
+            return this; // the losses are already counted
         }
-        // A new time, or a backup would take a copy without these losses for the same.
+        // Change the timestamp, or a backup would mistake an older copy for this version.
         long now = Math.max(lossAcceptedNanos + 1, copy.lossAcceptedNanos);
         return withLossAcceptedAt(now, copy.lostNumbers);
     }
 
-    /** Whether a loss in the segment was accepted. */
+    /** Returns true if a repair has accepted a loss in this segment. */
     public boolean isOfAcceptedLoss() {
         return lossAcceptedNanos != 0;
     }
 
-    /** The bytes of this header, ready to be written at offset 0. */
+    /** Encodes this header for writing at offset 0. */
     public ByteBuffer encode() {
         ByteBuffer buffer = ByteBuffer.allocate(LENGTH_BYTES).order(ByteOrder.LITTLE_ENDIAN);
         buffer.putInt(MAGIC_OFFSET, MAGIC)
@@ -102,9 +93,9 @@ public record SegmentHeader(
     }
 
     /**
-     * Reads the header of the file that should be {@code segment}.
+     * Reads and validates the header of a segment file.
      *
-     * @throws CorruptSegmentException if it is not, or not as written, or cannot be read
+     * @throws CorruptSegmentException if it is corrupt, unreadable, or that of another segment
      */
     public static SegmentHeader read(DeviceFile file, SegmentId segment)
             throws CorruptSegmentException {
@@ -118,9 +109,9 @@ public record SegmentHeader(
     }
 
     /**
-     * Reads the header of a segment of a store.
+     * Reads and validates a segment's header, including its store id.
      *
-     * @throws CorruptSegmentException also if it is of another store
+     * @throws CorruptSegmentException if it is invalid or belongs to another store
      */
     public static SegmentHeader read(Device device, SegmentId segment, UUID storeId)
             throws IOException {
@@ -134,7 +125,7 @@ public record SegmentHeader(
         }
     }
 
-    /** Reads once more: all partitions of a bucket need it, so a passing error must not count. */
+    /** Retries once, so that a transient error does not take the whole bucket offline. */
     private static void readAgain(DeviceFile file, ByteBuffer head) throws CorruptSegmentException {
         try {
             file.read(head, 0);
@@ -144,10 +135,9 @@ public record SegmentHeader(
     }
 
     /**
-     * Reads the header of the file that should be {@code segment}.
+     * Decodes and validates the header at index 0 of a buffer.
      *
-     * @param buffer its first bytes, from index 0
-     * @throws CorruptSegmentException if it is not, or not as written
+     * @throws CorruptSegmentException if it is corrupt, or that of another segment
      */
     public static SegmentHeader decode(ByteBuffer buffer, SegmentId segment, String file)
             throws CorruptSegmentException {
@@ -171,11 +161,9 @@ public record SegmentHeader(
     }
 
     /**
-     * Reads the header of a file whose segment and store are unknown.
+     * Decodes the header at index 0 of a buffer, deriving the segment id and salt from it.
      *
-     * @param buffer its first bytes, from index 0
-     * @return the header, whose segment has the store's salt
-     * @throws CorruptSegmentException if it is not as written
+     * @throws CorruptSegmentException if the header is corrupt
      */
     public static SegmentHeader decode(ByteBuffer buffer, String file)
             throws CorruptSegmentException {
@@ -190,7 +178,7 @@ public record SegmentHeader(
                 buffer, new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(storeId)), file);
     }
 
-    /** Whether the segment belongs to the store with this id. */
+    /** Returns true if the segment belongs to the store with this id. */
     public boolean isOfStore(UUID storeId) {
         return storeIdMostSignificantBits == storeId.getMostSignificantBits()
                 && storeIdLeastSignificantBits == storeId.getLeastSignificantBits();
@@ -199,7 +187,7 @@ public record SegmentHeader(
     private static int checksum(ByteBuffer buffer, SegmentId segment) {
         int afterChecksum = CHECKSUM_OFFSET + Integer.BYTES;
         return new SegmentChecksum()
-                .startAt(segment.withoutSalt(), 0) // the header itself tells the store
+                .startAt(segment.withoutSalt(), 0) // the salt derives from the header
                 .add(buffer, 0, CHECKSUM_OFFSET)
                 .add(buffer, afterChecksum, LENGTH_BYTES - afterChecksum)
                 .value();

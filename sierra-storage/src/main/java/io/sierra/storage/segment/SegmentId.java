@@ -3,24 +3,24 @@ package io.sierra.storage.segment;
 import java.util.UUID;
 
 /**
- * One segment of one bucket, and the paths of its files below the store's directory.
+ * Identifies a segment, and gives its paths relative to the store's directory.
  *
- * @param bucketId u16
- * @param segmentNumber 0-based, gapless in the bucket
- * @param storeSalt secret of the store, see {@link #saltOf}
+ * @param bucketId an unsigned 16-bit number
+ * @param segmentNumber zero-based and consecutive within the bucket
+ * @param storeSalt the store's secret; see {@link #saltOf}
  */
 public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
     private static final int BUCKET_DIGITS = 5;
     private static final int SEGMENT_DIGITS = 10;
 
-    /** A segment of a store without a salt. */
+    /** Creates an id without a store salt. */
     SegmentId(int bucketId, int segmentNumber) {
         this(bucketId, segmentNumber, 0);
     }
 
     /**
-     * Seed of the checksums of a store's frames, besides their place. No client knows it, so none
-     * can write a payload that reads as a frame.
+     * Derives the secret that seeds a store's frame checksums. Clients do not know it, so they
+     * cannot write a payload that passes for a frame.
      */
     public static long saltOf(UUID storeId) {
         return storeId.getMostSignificantBits() ^ Long.reverse(storeId.getLeastSignificantBits());
@@ -34,19 +34,18 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
         return new SegmentId(bucketId, segmentNumber);
     }
 
-    /** Directory of a bucket. */
     public static String bucketDirectory(int bucketId) {
         return "buckets/" + padded(bucketId, BUCKET_DIGITS);
     }
 
-    /** Directory that holds a bucket's segments, each in one of its own. */
+    /** Returns the directory that holds one subdirectory for each of a bucket's segments. */
     public static String segmentsDirectory(int bucketId) {
         return bucketDirectory(bucketId) + "/segments";
     }
 
     /**
-     * Number of the segment with a directory of this name, or -1 if none can have it. Uses no
-     * regular expression, since a start asks this for each segment.
+     * Parses a segment directory name; returns -1 if it is invalid. Avoids a regular expression,
+     * because startup calls this for every segment.
      */
     public static int numberOf(String directoryName) {
         if (directoryName.length() != SEGMENT_DIGITS) {
@@ -67,18 +66,18 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
         return segmentsDirectory(bucketId) + "/" + padded(segmentNumber, SEGMENT_DIGITS);
     }
 
-    /** The file with this segment's frames. */
+    /** Returns the path of the file with this segment's frames. */
     public String dataFile() {
         return directory() + "/data.evts";
     }
 
-    /** Pads by hand: every read asks for a path, and a format would be half of its time. */
+    /** Avoids {@code String.format}, which would take half the time of a read. */
     private static String padded(int number, int digits) {
         String text = Integer.toString(number);
         return "0".repeat(digits - text.length()) + text;
     }
 
-    /** Part of every checksum in the segment, so that bytes of another one do not verify. */
+    /** Returns the checksum seed, which makes bytes from another segment fail verification. */
     long checksumSeed() {
         return (((long) bucketId << Integer.SIZE) | segmentNumber) ^ storeSalt;
     }

@@ -5,25 +5,24 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cache of streams that were recently read in frames. Making a {@link StreamId} takes a SHA-1, and
- * a reader of a log meets the same streams again and again. Not for use by several threads.
+ * A direct-mapped cache of recently read stream ids. Creating a {@link StreamId} computes a SHA-1,
+ * and a log scan sees the same streams repeatedly. Not thread-safe.
  */
 final class StreamIdCache {
-    /** A power of two. At 100 bytes or so each they are no burden to a reader that lives long. */
-    private static final int PLACES = 1024;
+    /** Must be a power of two. At about 100 bytes per id, the cache stays small. */
+    private static final int CAPACITY = 1024;
 
-    /** Streams by place: each has one, and the last one that was met there has it. */
-    private final @Nullable StreamId[] met = new StreamId[PLACES];
+    private final @Nullable StreamId[] slots = new StreamId[CAPACITY];
 
-    /** The stream with this name; the array belongs to it from then on. */
+    /** Returns the stream id with this name, taking ownership of the array. */
     StreamId of(byte[] utf8) {
         int hash = Arrays.hashCode(utf8);
-        int place = (hash ^ (hash >>> 16)) & (PLACES - 1);
-        StreamId known = met[place];
-        if (known == null || !Arrays.equals(known.utf8(), utf8)) {
-            known = StreamId.ofUtf8(utf8);
-            met[place] = known;
+        int slot = (hash ^ (hash >>> 16)) & (CAPACITY - 1);
+        StreamId cached = slots[slot];
+        if (cached == null || !Arrays.equals(cached.utf8(), utf8)) {
+            cached = StreamId.ofUtf8(utf8);
+            slots[slot] = cached;
         }
-        return known;
+        return cached;
     }
 }

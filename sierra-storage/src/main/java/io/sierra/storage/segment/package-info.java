@@ -1,6 +1,7 @@
 /**
- * The log on disk: segment files and the frames in them. One class per structure; no other class
- * knows an offset.
+ * The on-disk log format: segment files and their frames. Each structure has one class, and no
+ * other class knows its offsets. Start with {@link FrameEncoder} and {@link FrameReader}; {@link
+ * FrameWalk} scans a whole segment.
  */
 @NullMarked
 package io.sierra.storage.segment;

@@ -12,37 +12,37 @@ class BackgroundTaskTest {
     private final IndexOptions options = executor.toOptions();
 
     @Test
-    void failure_isTriedAgain() {
+    void failedStep_isRetriedWithBackoff() {
         BackgroundTask task = task(List.of());
         task.request();
         executor.runOne();
 
-        assertThat(task.lastError()).contains("as told");
+        assertThat(task.lastError()).contains("injected failure");
         assertThat(executor.lastDelayMillis()).isEqualTo(10);
         executor.runOne();
         assertThat(executor.lastDelayMillis()).isEqualTo(20);
     }
 
     @Test
-    void error_isTriedAgainToo() {
+    void stepThrowingError_isRetried() {
         BackgroundTask task =
                 new BackgroundTask(
                         "a test",
                         executor,
                         options,
                         () -> {
-                            throw new StackOverflowError("as told");
+                            throw new StackOverflowError("injected failure");
                         });
         task.request();
         executor.runOne();
 
-        assertThat(task.lastError()).contains("as told");
+        assertThat(task.lastError()).contains("injected failure");
         assertThat(executor.isIdle()).isFalse();
     }
 
-    /** The stop may have caused the failure. */
+    /** Stopping the task may itself have caused the failure, so it is not reported. */
     @Test
-    void failureBehindStop_isNone() {
+    void failureAfterStop_isNotReportedOrRetried() {
         List<BackgroundTask> stopped = new ArrayList<>();
         BackgroundTask task = task(stopped);
         stopped.add(task);
@@ -55,7 +55,7 @@ class BackgroundTaskTest {
         task.close();
     }
 
-    /** Stops these tasks, then always fails. */
+    /** Returns a task whose step stops the given tasks and then fails. */
     private BackgroundTask task(List<BackgroundTask> stopped) {
         return new BackgroundTask(
                 "a test",
@@ -63,7 +63,7 @@ class BackgroundTaskTest {
                 options,
                 () -> {
                     stopped.forEach(BackgroundTask::stop);
-                    throw new IOException("as told");
+                    throw new IOException("injected failure");
                 });
     }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class BloomFilterLineTest {
 
     @Test
-    void number_growsWithTheHash_andUsesAllLines() {
+    void lineNumber_increasesWithHashAndSpansAllLines() {
         assertThat(BloomFilterLine.number(0, 10)).isZero();
         assertThat(BloomFilterLine.number(-1, 10)).isEqualTo(9);
         assertThat(BloomFilterLine.number(Long.MIN_VALUE, 10)).isEqualTo(5);
@@ -21,7 +21,7 @@ class BloomFilterLineTest {
     }
 
     @Test
-    void mayContain_absentKeys_rarely() throws IOException {
+    void mayContain_hasLowFalsePositiveRate() throws IOException {
         Random random = new Random(1);
         MemoryDevice device = new MemoryDevice();
         OpenIndex index = new OpenIndex(0);

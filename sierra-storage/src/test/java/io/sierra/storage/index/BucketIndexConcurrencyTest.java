@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Readers on real mappings, while segments are sealed, merged and unmapped. */
+/** Runs lookups on real file mappings while segments are sealed, merged and unmapped. */
 class BucketIndexConcurrencyTest {
     private static final int SEGMENTS = 40;
     private static final int STREAMS = 40;
@@ -34,10 +34,10 @@ class BucketIndexConcurrencyTest {
         return Seeds.from(1, 2);
     }
 
-    /** Each segment has the next event of every stream, in the order of the streams. */
+    /** Each segment holds one event of every stream, in stream order. */
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void readersAlwaysFindAllThatWasPublished(long seed) throws Exception {
+    void concurrentReaders_findEveryPublishedEvent(long seed) throws Exception {
         AtomicInteger published = new AtomicInteger();
         SegmentEvents frames = (segment, sink) -> emit(segment, sink);
         try (FileDevice device = FileDevice.open(directory);
@@ -68,7 +68,7 @@ class BucketIndexConcurrencyTest {
                 try {
                     write(index, published);
                 } finally {
-                    // Lets the readers end in any case.
+                    // Let the readers finish even if the writer fails.
                     published.set(SEGMENTS);
                 }
                 for (Future<?> reader : running) reader.get();

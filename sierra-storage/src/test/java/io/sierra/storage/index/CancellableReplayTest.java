@@ -22,25 +22,26 @@ final class CancellableReplayTest {
                 return LENGTH_BYTES;
             };
 
-    private final EventSink noting =
+    private final EventSink recordingSink =
             item -> offsets.add((item instanceof Loss ? -1 : 1) * item.frameFileOffset());
 
     @Test
-    void run_passesOnWhatIsLost() throws IOException {
+    void run_forwardsLossMarkers() throws IOException {
         SegmentEvents lost =
                 (_, sink) -> {
                     sink.accept(new Loss(0, 0, 2, List.of(), 1_000));
                     return LENGTH_BYTES;
                 };
-        CancellableReplay.run(lost, 0, Part.WHOLE, noting, read::add, () -> false);
+        CancellableReplay.run(lost, 0, Part.WHOLE, recordingSink, read::add, () -> false);
 
         assertThat(offsets).containsExactly(-1_000L);
         assertThat(read).containsExactly(1_000L, 2_000L);
     }
 
     @Test
-    void run_tellsHowMuchWasReadSinceItToldLast() throws IOException {
-        long length = CancellableReplay.run(frames, 0, Part.WHOLE, noting, read::add, () -> false);
+    void run_reportsProgressIncrementally() throws IOException {
+        long length =
+                CancellableReplay.run(frames, 0, Part.WHOLE, recordingSink, read::add, () -> false);
 
         assertThat(length).isEqualTo(LENGTH_BYTES);
         assertThat(offsets).containsExactly(1_000L, 1_000L, 2_000L);
@@ -48,13 +49,13 @@ final class CancellableReplayTest {
     }
 
     @Test
-    void run_cancelled_endsBeforeTheNextEvent() {
+    void run_cancelled_stopsBeforeNextEvent() {
         assertThatThrownBy(() ->
                         CancellableReplay.run(
                                 frames,
                                 7,
                                 Part.WHOLE,
-                                noting,
+                                recordingSink,
                                 read::add,
                                 () -> offsets.size() == 2))
                 .isInstanceOf(IOException.class)

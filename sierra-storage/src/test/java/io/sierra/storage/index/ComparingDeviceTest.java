@@ -17,16 +17,16 @@ final class ComparingDeviceTest {
 
     private final MemoryDevice disk = new MemoryDevice();
 
-    /** Long files are synced in the middle, too. */
+    /** Large index files are also synced while they are being written. */
     @Test
-    void equalFile_syncedInTheMiddle_isFound() throws IOException {
+    void identicalFile_syncedMidWrite_matches() throws IOException {
         write("abcdefgh");
 
         compare("abcd", "efgh");
     }
 
     @Test
-    void longerFile_isAnError() throws IOException {
+    void existingFileIsLonger_reportsDifference() throws IOException {
         write("abcdefghi");
 
         assertThatThrownBy(() -> compare("abcd", "efgh"))
@@ -36,7 +36,7 @@ final class ComparingDeviceTest {
     }
 
     @Test
-    void shorterFile_isAnError() throws IOException {
+    void existingFileIsShorter_reportsDifference() throws IOException {
         write("abcdef");
 
         assertThatThrownBy(() -> compare("abcd", "efgh")).isInstanceOf(DifferenceException.class);

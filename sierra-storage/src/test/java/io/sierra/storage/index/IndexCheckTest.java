@@ -12,7 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Index files looked at beside a bucket that is in use. */
+/** Verifies index files while their bucket is in use. */
 final class IndexCheckTest {
     private static final String EVENTS =
             IndexPaths.directory(IndexFixture.BUCKET, 0, 1) + "/index.eidx";
@@ -20,23 +20,24 @@ final class IndexCheckTest {
     private final MemoryDevice device = new MemoryDevice();
 
     @Test
-    void verifyChecksums_ofARunThatIsDeletedMeanwhile_findsNoDamage() throws IOException {
+    void verifyChecksums_runDeletedConcurrently_reportsMissingNotCorrupt() throws IOException {
         IndexModel model = new IndexModel(new Random(1), 20);
-        try (IndexFixture world = IndexFixture.open(device, model, 2)) {
-            world.addSegments(2, 5_000);
+        try (IndexFixture fixture = IndexFixture.open(device, model, 2)) {
+            fixture.addSegments(2, 5_000);
             IndexCheck check = new IndexCheck(device, IndexFixture.BUCKET);
             assertThat(check.verifyChecksums(new Run(0, 1), _ -> {})).isEmpty();
 
-            assertThat(check.verifyChecksums(new Run(0, 1), _ -> deleteAndCut()))
+            assertThat(check.verifyChecksums(new Run(0, 1), _ -> deleteAndTruncate()))
                     .containsExactly(new Problem(EVENTS, 0, "is missing", true));
         }
     }
 
     @Test
-    @SuppressWarnings("deprecation") // what programs for earlier releases call
-    void compareRun_namesAFileThatIsMissing() throws IOException {
-        try (IndexFixture world = IndexFixture.open(device, new IndexModel(new Random(1), 20), 2)) {
-            world.addSegments(2, 100);
+    @SuppressWarnings("deprecation") // covers the deprecated API
+    void compareRun_reportsMissingFile() throws IOException {
+        try (IndexFixture fixture =
+                IndexFixture.open(device, new IndexModel(new Random(1), 20), 2)) {
+            fixture.addSegments(2, 100);
             IndexCheck check = new IndexCheck(device, IndexFixture.BUCKET);
             assertThat(check.compareRun(new Run(0, 1), _ -> {})).isEmpty();
 
@@ -47,13 +48,13 @@ final class IndexCheckTest {
         }
     }
 
-    /** Deletes the file as a merge does with a replaced run. */
-    private void deleteAndCut() {
+    /** Deletes and truncates the index file, simulating a merge that replaces its run. */
+    private void deleteAndTruncate() {
         try (DeviceFile file = device.open(EVENTS)) {
             device.delete(EVENTS);
             file.setSize(file.size() - 1_000);
         } catch (NoSuchFileException _) {
-            return; // done already
+            return; // already deleted
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

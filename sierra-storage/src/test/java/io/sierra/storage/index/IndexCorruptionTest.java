@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Index files that are missing, short, corrupt or another segment's. */
+/** Tests recovery from index files that are missing, truncated, corrupt or misplaced. */
 class IndexCorruptionTest {
     private static final int FAN_OUT = 2;
     private static final int SEGMENTS = 7;
 
-    enum Damage {
+    enum Corruption {
         DELETED {
             @Override
             void apply(MemoryDevice device, String path) throws IOException {
@@ -34,19 +34,19 @@ class IndexCorruptionTest {
         EMPTY {
             @Override
             void apply(MemoryDevice device, String path) throws IOException {
-                cut(device, path, 0);
+                resize(device, path, 0);
             }
         },
         SHORT {
             @Override
             void apply(MemoryDevice device, String path) throws IOException {
-                cut(device, path, 192);
+                resize(device, path, 192);
             }
         },
         LONG {
             @Override
             void apply(MemoryDevice device, String path) throws IOException {
-                cut(device, path, 4096);
+                resize(device, path, 4096);
             }
         },
         OTHER_MAGIC {
@@ -73,20 +73,20 @@ class IndexCorruptionTest {
                 device.flipBits(path, IndexFileHeader.FILTER_LINE_COUNT_OFFSET + 7L, 0x80);
             }
         },
-        ROTTEN_FILTER {
+        CORRUPT_FILTER {
             @Override
             void apply(MemoryDevice device, String path) throws IOException {
                 device.flipBits(path, IndexFileHeader.LENGTH + 5L, 0xFF);
             }
         },
-        ROTTEN_ENTRY {
+        CORRUPT_ENTRY {
             @Override
             void apply(MemoryDevice device, String path) throws IOException {
                 device.flipBits(path, header(device, path).entriesOffset() + 9, 4);
             }
         },
-        /** Event files have none: their last entry is hit. */
-        ROTTEN_POSTING {
+        /** Event indexes have no postings, so their last entry is corrupted instead. */
+        CORRUPT_POSTING {
             @Override
             void apply(MemoryDevice device, String path) throws IOException {
                 IndexFileHeader header = header(device, path);
@@ -116,7 +116,6 @@ class IndexCorruptionTest {
 
         abstract void apply(MemoryDevice device, String path) throws IOException;
 
-        /** Decodes the first block. */
         private static IndexFileHeader header(MemoryDevice device, String path) throws IOException {
             IndexKind kind =
                     Stream.of(IndexKind.values())
@@ -127,7 +126,8 @@ class IndexCorruptionTest {
             return IndexFileHeader.decode(new IndexFileId("", kind, 0, 0), bytes);
         }
 
-        private static void cut(MemoryDevice device, String path, long length) throws IOException {
+        private static void resize(MemoryDevice device, String path, long length)
+                throws IOException {
             try (DeviceFile file = device.open(path)) {
                 file.setSize(length);
             }
@@ -148,48 +148,49 @@ class IndexCorruptionTest {
 
     @ParameterizedTest
     @EnumSource
-    void damageWhileDown_toAnyFile_isRepaired(Damage damage) throws IOException {
+    void anyFileCorruptedWhileClosed_isRebuilt(Corruption corruption) throws IOException {
         for (int n = 0; n < files(settledDevice(model())).size(); n++) {
             IndexModel model = model();
             MemoryDevice device = settledDevice(model);
             String path = files(device).get(n);
-            damage.apply(device, path);
-            try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-                world.check();
-                world.settle();
-                world.check();
-                assertThat(world.index.status().runs()).as(path).isEqualTo(2);
+            corruption.apply(device, path);
+            try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+                fixture.check();
+                fixture.settle();
+                fixture.check();
+                assertThat(fixture.index.status().runs()).as(path).isEqualTo(2);
             }
             int replays = model.replays();
-            try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-                world.check();
+            try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+                fixture.check();
             }
             assertThat(model.replays()).as(path).isEqualTo(replays);
         }
     }
 
-    /** Older releases keep the files of merged segments, for when a run has to be made again. */
+    /** Older releases keep the index files of merged segments, and a run's rebuild reuses them. */
     @ParameterizedTest
     @EnumSource
-    void damageWhileUp_toAMergedSegment_isRepairedWithItsRun(Damage damage) throws IOException {
+    void corruptIndexOfMergedSegment_isRebuiltWithItsRun(Corruption corruption) throws IOException {
         for (String name : List.of("index.eidx", "stream.sidx", "partition.pidx")) {
             IndexModel model = model();
             MemoryDevice device = settledDevice(model);
-            try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-                for (int segment = 0; segment < 4; segment++) world.index.rebuild(segment, segment);
-                damage.apply(device, IndexFixture.BUCKET + "/segments/0000000001/" + name);
-                world.check();
+            try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+                for (int segment = 0; segment < 4; segment++)
+                    fixture.index.rebuild(segment, segment);
+                corruption.apply(device, IndexFixture.BUCKET + "/segments/0000000001/" + name);
+                fixture.check();
                 assertThat(model.replays()).isEqualTo(4);
-                world.index.rebuild(0, 3);
-                world.check();
+                fixture.index.rebuild(0, 3);
+                fixture.check();
                 assertThat(model.replays()).isEqualTo(4 + 1);
-                assertThat(world.index.status().rebuilds()).isEqualTo(4 + 1);
+                assertThat(fixture.index.status().rebuilds()).isEqualTo(4 + 1);
             }
         }
     }
 
     @Test
-    void segmentsInARun_haveNoFilesOfTheirOwn() throws IOException {
+    void mergedSegments_keepNoIndexFilesOfTheirOwn() throws IOException {
         assertThat(files(settledDevice(model())))
                 .filteredOn(path -> path.contains("/segments/"))
                 .hasSize(3)
@@ -197,136 +198,134 @@ class IndexCorruptionTest {
     }
 
     @Test
-    void runThatCannotBeReadBack_isNotUsedAndTheSegmentsKeepTheirFiles() throws IOException {
+    void unreadableMergeOutput_isDiscardedAndInputsAreKept() throws IOException {
         IndexModel model = model();
         MemoryDevice memory = new MemoryDevice();
         FaultyDevice device = new FaultyDevice(memory);
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(1, 12);
-            world.addEvents(12);
-            world.rollOver();
-            world.sealing.runAll(10);
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(1, 12);
+            fixture.addEvents(12);
+            fixture.rollOver();
+            fixture.sealing.runAll(10);
             String path = IndexFixture.BUCKET + "/runs/0000000000-0000000001/stream.sidx";
             device.faults().makeUnreadable(path, 0, 1);
-            world.merging.runAll(3);
+            fixture.merging.runAll(3);
 
-            assertThat(world.index.status().runs()).isZero();
-            assertThat(world.index.status().lastError()).isNotNull();
+            assertThat(fixture.index.status().runs()).isZero();
+            assertThat(fixture.index.status().lastError()).isNotNull();
             assertThat(files(memory)).hasSize(2 * 3).allMatch(p -> p.contains("/segments/"));
-            world.check();
+            fixture.check();
         }
     }
 
     @Test
-    void allFilesGone_areRebuilt() throws IOException {
+    void allIndexFilesDeleted_areRebuilt() throws IOException {
         IndexModel model = model();
         MemoryDevice device = settledDevice(model);
         for (String path : files(device)) device.delete(path);
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
             assertThat(model.replays()).isEqualTo(SEGMENTS);
-            world.check();
-            world.settle();
-            world.check();
+            fixture.check();
+            fixture.settle();
+            fixture.check();
         }
     }
 
     @Test
-    void indexOfOtherData_isRebuilt() throws IOException {
+    void indexBuiltFromDifferentDataLength_isRebuilt() throws IOException {
         IndexModel model = model();
         MemoryDevice device = new MemoryDevice();
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(1, 20);
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(1, 20);
         }
-        // The segment's data has grown since the index was made.
+        // The segment's data has grown since the index was built.
         IndexModel grown = new IndexModel(new Random(5), 5);
         grown.beginSegment();
         for (int i = 0; i < 21; i++) grown.addEvent();
         grown.beginSegment();
-        try (IndexFixture world = IndexFixture.open(device, grown, FAN_OUT)) {
-            world.check();
+        try (IndexFixture fixture = IndexFixture.open(device, grown, FAN_OUT)) {
+            fixture.check();
             assertThat(grown.replays()).isEqualTo(1);
         }
     }
 
-    /** A block is verified when it is first used: opening does not find the damage, using does. */
+    /** Blocks are verified on first use, so only a lookup detects the corruption. */
     @ParameterizedTest
     @EnumSource(names = {"EVENT", "PARTITION", "STREAM"})
-    void rottenBlockInTheMiddle_isFoundByTheQueryThatNeedsIt(IndexKind kind) throws IOException {
+    void corruptBlock_isDetectedByFirstLookupThatReadsIt(IndexKind kind) throws IOException {
         IndexModel model = new IndexModel(new Random(3), 4_000);
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(1, 40_000);
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(1, 40_000);
         }
         String path = IndexFixture.BUCKET + "/segments/0000000000/" + kind.fileName();
         device.flipBits(path, 2L * IndexBlock.LENGTH + 4_000, 1);
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
             assertThat(model.replays()).isZero();
-            world.check();
+            fixture.check();
             assertThat(model.replays()).isEqualTo(1);
-            world.check();
+            fixture.check();
             assertThat(model.replays()).isEqualTo(1);
         }
     }
 
     @ParameterizedTest
     @EnumSource(names = {"EVENT", "STREAM"})
-    void rottenBlockInARun_givesWayToItsSegmentsAndIsMergedAgain(IndexKind kind)
-            throws IOException {
+    void corruptRun_isReplacedBySegmentIndexesAndMergedAgain(IndexKind kind) throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10_000);
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(2, 20_000);
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(2, 20_000);
         }
         String path = IndexFixture.BUCKET + "/runs/0000000000-0000000001/" + kind.fileName();
         device.flipBits(path, IndexBlock.LENGTH + 60_000, 1);
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            assertThat(world.index.status().runs()).isEqualTo(1);
-            world.check();
-            assertThat(world.index.status().runs()).isZero();
-            assertThat(world.index.status().segmentTables()).isEqualTo(2);
-            world.settle();
-            assertThat(world.index.status().runs()).isEqualTo(1);
-            world.check();
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            assertThat(fixture.index.status().runs()).isEqualTo(1);
+            fixture.check();
+            assertThat(fixture.index.status().runs()).isZero();
+            assertThat(fixture.index.status().segmentTables()).isEqualTo(2);
+            fixture.settle();
+            assertThat(fixture.index.status().runs()).isEqualTo(1);
+            fixture.check();
             assertThat(model.replays()).isEqualTo(2);
         }
     }
 
     @Test
-    void rottenInputOfAMerge_isRebuiltAndMerged() throws IOException {
+    void corruptMergeInput_isRebuiltAndMerged() throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10);
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(1, 10_000);
-            world.addEvents(10);
-            world.rollOver();
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(1, 10_000);
+            fixture.addEvents(10);
+            fixture.rollOver();
         }
         String path = IndexFixture.BUCKET + "/segments/0000000000/index.eidx";
         device.flipBits(path, IndexBlock.LENGTH + 1_000, 1);
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
             int replays = model.replays();
-            world.settle();
-            assertThat(world.index.status().runs()).isEqualTo(1);
+            fixture.settle();
+            assertThat(fixture.index.status().runs()).isEqualTo(1);
             assertThat(model.replays()).isEqualTo(replays + 1);
-            world.check();
+            fixture.check();
         }
     }
 
-    /** A copy gets a new checksum, so a block is verified again before it is copied. */
+    /** A merge writes new checksums, so it must verify each input block again. */
     @ParameterizedTest
     @EnumSource(names = {"EVENT", "STREAM"})
-    void inputOfAMergeThatHasGoneBadSinceItWasVerified_isNotCopied(IndexKind kind)
-            throws IOException {
+    void mergeInputCorruptedAfterVerification_isRebuilt(IndexKind kind) throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10_000);
         MemoryDevice device = new MemoryDevice();
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(1, 20_000);
-            world.check();
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(1, 20_000);
+            fixture.check();
             String path = IndexFixture.BUCKET + "/segments/0000000000/" + kind.fileName();
             device.flipBits(path, IndexBlock.LENGTH + 60_000, 1);
-            world.addSegments(1, 20_000);
-            assertThat(world.index.status().runs()).isEqualTo(1);
+            fixture.addSegments(1, 20_000);
+            assertThat(fixture.index.status().runs()).isEqualTo(1);
             assertThat(model.replays()).isEqualTo(1);
-            world.check();
+            fixture.check();
         }
     }
 
@@ -334,50 +333,50 @@ class IndexCorruptionTest {
         return new IndexModel(new Random(5), 15);
     }
 
-    /** The first look-up fails, with the disk; by then the files of the run are gone. */
+    /** The first lookup fails with an I/O error, after the run's files have been deleted. */
     @Test
-    void badRunThatCouldNotBeDeletedDurably_isReplacedByTheNextLookUp() throws IOException {
+    void corruptRunWhoseDeletionFails_isReplacedByNextLookup() throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10_000);
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(2, 20_000);
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(2, 20_000);
         }
         String path = IndexFixture.BUCKET + "/runs/0000000000-0000000001/stream.sidx";
         device.flipBits(path, IndexBlock.LENGTH + 60_000, 1);
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
             device.faults().failOnce(Operation.SYNC_DIRECTORY, 2);
-            assertThatThrownBy(world::check).isInstanceOf(IOException.class);
-            world.check();
-            assertThat(world.index.status().runs()).isZero();
+            assertThatThrownBy(fixture::check).isInstanceOf(IOException.class);
+            fixture.check();
+            assertThat(fixture.index.status().runs()).isZero();
         }
     }
 
-    /** A bad inode, or a disk that fails for a moment; the segments get indexes of their own. */
+    /** Simulates a bad inode or a transient I/O error; the segments get their own indexes. */
     @Test
-    void runThatTheDiskCannotOpen_isLeftOutUntilItCan() throws IOException {
+    void runThatFailsToOpen_isSkippedAndUsedAgainAfterRestart() throws IOException {
         IndexModel model = model();
         MemoryDevice memory = settledDevice(model);
         FaultyDevice device = new FaultyDevice(memory);
         List<String> files = files(memory);
         device.faults().failAt(Operation.OPEN, "/runs/");
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            assertThat(world.index.status().runs()).isZero();
-            world.check();
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            assertThat(fixture.index.status().runs()).isZero();
+            fixture.check();
         }
         assertThat(files(memory)).containsAll(files);
         int replays = model.replays();
         device.faults().heal();
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            assertThat(world.index.status().runs()).isPositive();
-            world.check();
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            assertThat(fixture.index.status().runs()).isPositive();
+            fixture.check();
             assertThat(model.replays()).isEqualTo(replays);
         }
     }
 
     private static MemoryDevice settledDevice(IndexModel model) throws IOException {
         MemoryDevice device = new MemoryDevice();
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(SEGMENTS, 12);
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(SEGMENTS, 12);
         }
         return device;
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Power losses at each operation of sealing, merging and rebuilding. */
+/** Simulates a power loss at every I/O operation of flushing, merging and rebuilding. */
 class IndexCrashTest {
     private static final int FAN_OUT = 2;
     private static final int TASKS = 8;
@@ -29,61 +29,59 @@ class IndexCrashTest {
                 Arguments.of("others", (UnaryOperator<MemoryDevice>) d -> d.crash(new Random(2))));
     }
 
-    /**
-     * The fourth segment is written, merged with the third, and that with the run of the others.
-     */
+    /** Crashes while the fourth segment is flushed, merged with the third, then with the rest. */
     @ParameterizedTest(name = "{0} of the unsynced survives")
     @MethodSource("survivals")
-    void answersSurviveACrashDuringSealAndMerge(String name, UnaryOperator<MemoryDevice> crash)
+    void crashDuringFlushOrMerge_keepsLookupsCorrect(String name, UnaryOperator<MemoryDevice> crash)
             throws IOException {
         boolean finished = false;
         for (int operations = 0; !finished; operations++) {
             MemoryDevice memory = new MemoryDevice();
             FaultyDevice device = new FaultyDevice(memory);
             IndexModel model = new IndexModel(new Random(operations), 15);
-            IndexFixture world = IndexFixture.open(device, model, FAN_OUT);
-            world.addSegments(3, 12);
-            world.addEvents(12);
+            IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT);
+            fixture.addSegments(3, 12);
+            fixture.addEvents(12);
 
             device.faults().crashAfter(operations);
-            world.rollOver();
-            world.sealing.runAll(TASKS);
-            runMerges(world);
+            fixture.rollOver();
+            fixture.sealing.runAll(TASKS);
+            runMerges(fixture);
             finished = !isDown(device);
-            world.close();
+            fixture.close();
 
-            checkAfter(crash.apply(memory), model, /* leastRuns= */ 1, /* mostReplays= */ 1);
+            checkAfter(crash.apply(memory), model, /* minRuns= */ 1, /* maxReplays= */ 1);
         }
     }
 
     @ParameterizedTest(name = "{0} of the unsynced survives")
     @MethodSource("survivals")
     @SystemTest
-    void answersSurviveACrashWhileWhatIsLostIsRebuilt(
-            String name, UnaryOperator<MemoryDevice> crash) throws IOException {
+    void crashDuringRebuild_keepsLookupsCorrect(String name, UnaryOperator<MemoryDevice> crash)
+            throws IOException {
         boolean finished = false;
         for (int operations = 0; !finished; operations++) {
             MemoryDevice memory = new MemoryDevice();
             IndexModel model = new IndexModel(new Random(operations), 15);
-            try (IndexFixture world = IndexFixture.open(memory, model, FAN_OUT)) {
-                world.addSegments(4, 12);
+            try (IndexFixture fixture = IndexFixture.open(memory, model, FAN_OUT)) {
+                fixture.addSegments(4, 12);
             }
             memory.delete(IndexFixture.BUCKET + "/runs/0000000000-0000000003/stream.sidx");
 
             FaultyDevice device = new FaultyDevice(memory);
             device.faults().crashAfter(operations);
-            try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-                runMerges(world);
+            try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+                runMerges(fixture);
                 finished = !isDown(device);
             } catch (IOException e) {
                 assertThat(isDown(device)).as("%s", e).isTrue();
             }
-            checkAfter(crash.apply(memory), model, /* leastRuns= */ 0, /* mostReplays= */ 4);
+            checkAfter(crash.apply(memory), model, /* minRuns= */ 0, /* maxReplays= */ 4);
         }
     }
 
-    private static void runMerges(IndexFixture world) {
-        world.merging.runAll(TASKS);
+    private static void runMerges(IndexFixture fixture) {
+        fixture.merging.runAll(TASKS);
     }
 
     private static boolean isDown(FaultyDevice device) {
@@ -95,29 +93,28 @@ class IndexCrashTest {
         }
     }
 
-    /** Requires all answers, and in the end the usual files. */
+    /** Checks that all lookups are correct, and that merging then produces the expected files. */
     private static void checkAfter(
-            MemoryDevice device, IndexModel model, int leastRuns, int mostReplays)
-            throws IOException {
+            MemoryDevice device, IndexModel model, int minRuns, int maxReplays) throws IOException {
         int before = model.replays();
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            // Durable files are still there.
-            assertThat(world.index.status().runs()).isGreaterThanOrEqualTo(leastRuns);
-            world.check();
-            assertThat(model.replays() - before).isLessThanOrEqualTo(mostReplays);
-            world.settle();
-            world.check();
-            assertThat(world.index.status().runs()).isEqualTo(1);
-            assertThat(world.index.status().segmentTables()).isZero();
-            assertThat(world.index.status().lastError()).isNull();
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            // Runs that were durable before the crash must have survived.
+            assertThat(fixture.index.status().runs()).isGreaterThanOrEqualTo(minRuns);
+            fixture.check();
+            assertThat(model.replays() - before).isLessThanOrEqualTo(maxReplays);
+            fixture.settle();
+            fixture.check();
+            assertThat(fixture.index.status().runs()).isEqualTo(1);
+            assertThat(fixture.index.status().segmentTables()).isZero();
+            assertThat(fixture.index.status().lastError()).isNull();
         }
         assertThat(device.list(IndexFixture.BUCKET + "/runs"))
                 .containsExactly("0000000000-0000000003");
         assertThat(device.list(IndexFixture.BUCKET + "/runs/0000000000-0000000003"))
                 .containsExactly("index.eidx", "partition.pidx", "stream.sidx");
         int replays = model.replays();
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.check();
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.check();
             assertThat(model.replays()).isEqualTo(replays);
         }
     }

@@ -16,22 +16,22 @@ class IndexEntrySearchTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 5, 100, 4_092, 20_000})
-    void floor_evenHashes_findsTheGreatestUpToTheKey(int count) throws IOException {
+    void floor_uniformHashes_matchesSortedSet(int count) throws IOException {
         Random random = new Random(count);
         check(count, random::nextLong, random);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 100, 20_000})
-    void floor_unevenHashes_isRightToo(int count) throws IOException {
+    void floor_skewedHashes_matchesSortedSet(int count) throws IOException {
         Random random = new Random(count);
         check(count, () -> random.nextInt(50) - 25, random);
     }
 
-    /** One line overflows in a file with empty lines before and after it. */
+    /** Nearly all entries fall into one filter line, with empty lines before and after it. */
     @ParameterizedTest
     @ValueSource(ints = {29, 100, 4_092})
-    void floor_oneHashAmongEmptyLines_isRightToo(int count) throws IOException {
+    void floor_oneDominantHash_matchesSortedSet(int count) throws IOException {
         Random random = new Random(count);
         long common = random.nextLong();
         check(count, () -> random.nextInt(40) == 0 ? random.nextLong() : common, random);

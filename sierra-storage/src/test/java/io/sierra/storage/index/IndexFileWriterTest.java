@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 class IndexFileWriterTest {
     private static final String DIRECTORY = "buckets/00000/segments/0000000000";
 
-    /** The page cache then has data that the disk lacks, and readers would trust it. */
+    /** After a failed sync, readers would trust cached data that the disk lacks. */
     @Test
-    void commit_failedSync_leavesNoFileOfThatName() throws IOException {
+    void commit_failedSync_leavesNoFile() throws IOException {
         MemoryDevice memory = new MemoryDevice();
         memory.createDirectories(DIRECTORY);
         FaultyDevice device = new FaultyDevice(memory);

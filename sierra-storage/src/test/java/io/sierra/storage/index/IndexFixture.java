@@ -4,7 +4,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
 import java.io.IOException;
 
-/** A bucket's index on some device, its model, and background work that a test runs. */
+/** A bucket index with its reference model, whose background work the test runs by hand. */
 final class IndexFixture implements AutoCloseable {
     static final String BUCKET = "buckets/00002";
     private static final int MAX_MAPPINGS = 4;
@@ -36,13 +36,13 @@ final class IndexFixture implements AutoCloseable {
         model.segment(model.newestSegment()).forEach(open::accept);
     }
 
-    /** Opens the index of all that the model has: the newest segment is open, the rest sealed. */
+    /** Opens an index over the model's segments; the newest is open and the others are sealed. */
     static IndexFixture open(Device device, IndexModel model, int fanOut) throws IOException {
         return new IndexFixture(device, model, fanOut, /* quietMillis= */ 0);
     }
 
-    /** The same, but {@link #settle} stands for a time in which no segment is sealed. */
-    static IndexFixture openWithQuietTimes(Device device, IndexModel model, int fanOut)
+    /** Like {@link #open}, but {@link #settle} also runs the optional idle merges. */
+    static IndexFixture openWithIdleMerges(Device device, IndexModel model, int fanOut)
             throws IOException {
         return new IndexFixture(device, model, fanOut, /* quietMillis= */ 1);
     }
@@ -59,13 +59,13 @@ final class IndexFixture implements AutoCloseable {
         index.seal(sealed, model.dataLengthBytes(sealed.segmentNumber()));
     }
 
-    /** Does all background work that there is. */
+    /** Runs all pending flushes and merges. */
     void settle() {
         sealing.runAll(MAX_TASKS);
         merging.runAll(MAX_TASKS);
     }
 
-    /** Adds segments with so many events each and settles. */
+    /** Adds sealed segments, running the background work after each. */
     void addSegments(int count, int eventsEach) {
         for (int i = 0; i < count; i++) {
             addEvents(eventsEach);

@@ -14,7 +14,7 @@ import java.util.HexFormat;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The bytes on disk, which another program computed from the tables in the Javadoc. */
+/** Checks the on-disk format against golden bytes computed independently from the format tables. */
 class IndexFormatTest {
     private static final IndexFileId ID = new IndexFileId("buckets/00002", IndexKind.STREAM, 3, 3);
 
@@ -27,7 +27,7 @@ class IndexFormatTest {
     }
 
     @Test
-    void hash_neverChanges() {
+    void hashes_matchGoldenValues() {
         assertThat(IndexHash.ofEvent(0x0123_4567_89AB_CDEFL, 0xFEDC_BA98_7654_3210L))
                 .isEqualTo(0x09E7_3180_ECB3_F2A4L);
         assertThat(IndexHash.ofPartition(7)).isEqualTo(0x63CB_E1E4_5932_0DD7L);
@@ -191,7 +191,7 @@ class IndexFormatTest {
     }
 
     @Test
-    void block_payloadsFollowOneAnother() {
+    void blockLayout_alignsEntriesAndAddsTrailers() {
         assertThat(IndexBlock.fileLength(192)).isEqualTo(256);
         assertThat(IndexBlock.fileLength(IndexBlock.PAYLOAD_LENGTH)).isEqualTo(65_536);
         assertThat(IndexBlock.fileLength(IndexBlock.PAYLOAD_LENGTH + 192)).isEqualTo(65_536 + 256);
@@ -201,16 +201,16 @@ class IndexFormatTest {
         assertThat(IndexBlock.PAYLOAD_LENGTH % BloomFilterLine.LENGTH).isZero();
     }
 
-    /** Writes equal data to both files; the event index has only the first event. */
+    /** Writes an event index with one event, and a stream index with that event and a second. */
     private void writeSegment() throws IOException {
         IndexFileId events = new IndexFileId("b", IndexKind.EVENT, 1, 1);
         IndexFileId streams = new IndexFileId("b", IndexKind.STREAM, 1, 1);
         OpenIndex index = new OpenIndex(1);
         index.accept(new Event(0, 0, 5, 6, 7, true, 1, 2, 64));
-        IndexBuilder writing = new IndexBuilder(device, () -> false);
-        writing.writeEvents(IndexFileHeader.of(events, 100, 1, 0), index.events().cursor(1));
+        IndexBuilder builder = new IndexBuilder(device, () -> false);
+        builder.writeEvents(IndexFileHeader.of(events, 100, 1, 0), index.events().cursor(1));
         index.accept(new Event(0, 1, 5, 6, 8, true, 3, 4, 72));
-        writing.writeSeries(IndexFileHeader.of(streams, 100, 1, 1), index.streams().cursor(1));
+        builder.writeSeries(IndexFileHeader.of(streams, 100, 1, 1), index.streams().cursor(1));
     }
 
     private byte[] file(String name) throws IOException {

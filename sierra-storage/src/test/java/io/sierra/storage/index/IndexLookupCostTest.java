@@ -9,17 +9,17 @@ import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Cost of a look-up with very many segments, counted, not timed. */
+/** Counts the filter probes and table searches of lookups in a bucket with 1,000 segments. */
 class IndexLookupCostTest {
     private static final int SEGMENTS = 1_000;
 
-    /** 1,000 is 33220 in base 4, which is the default fan-out. */
+    /** The sum of the digits of 1,000 in base 4 (33220), since the default fan-out is 4. */
     private static final int TABLES = 3 + 3 + 2 + 2;
 
     private static final long HOT_STREAM = 0x5DEE_CE66_D123_4567L;
 
     @Test
-    void lookUps_askFewTablesAndSearchFewer() throws IOException {
+    void lookups_probeFewFiltersAndRarelySearchTables() throws IOException {
         MemoryDevice device = new MemoryDevice();
         ManualExecutor sealing = new ManualExecutor();
         ManualExecutor merging = new ManualExecutor();
@@ -52,7 +52,7 @@ class IndexLookupCostTest {
             assertThat(index.status().runs() + index.status().segmentTables()).isEqualTo(TABLES);
             checkCosts(index);
             checkAnswers(index);
-            // Three files of each table are held, which is one too many; so nothing else is kept.
+            // The tables' own files already exceed the cache limit, so no other mapping may remain.
             assertThat(mappings.counters().mappings()).isEqualTo(3 * TABLES);
         }
     }
@@ -64,8 +64,8 @@ class IndexLookupCostTest {
             assertThat(index.findEvent(random.nextLong(), 0, _ -> false)).isFalse();
             assertThat(index.lastStreamVersion(random.nextLong(), 0)).isEqualTo(-1);
         }
-        // Nothing new is searched for, but for the filters' few errors.
-        // The smallest filter of streams covers the four newest tables, but for its own errors.
+        // Absent keys cause a search only on a false positive. The stream filter covers the four
+        // newest tables, which are probed only on its own false positives.
         assertThat(cost.filterProbes())
                 .isBetween(1_000L * (2 * TABLES - 4), 1_000L * (2 * TABLES - 4) + 200);
         assertThat(cost.searches()).isLessThan(100);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class IndexMaintenanceTest {
 
     @Test
-    void close_waitsForWhatRuns_andDropsWhatWaits() throws InterruptedException {
+    void close_awaitsRunningTaskAndDropsDelayedTasks() throws InterruptedException {
         IndexMaintenance maintenance = new IndexMaintenance();
         CountDownLatch running = new CountDownLatch(1);
         CountDownLatch mayEnd = new CountDownLatch(1);
@@ -38,7 +38,7 @@ class IndexMaintenanceTest {
     }
 
     @Test
-    void sealing_goesOnWhileAMergeRuns() throws InterruptedException {
+    void flush_isNotBlockedByRunningMerge() throws InterruptedException {
         try (IndexMaintenance maintenance = new IndexMaintenance()) {
             CountDownLatch sealed = new CountDownLatch(1);
             CountDownLatch merged = new CountDownLatch(1);
@@ -57,7 +57,7 @@ class IndexMaintenanceTest {
     }
 
     @Test
-    void whoRuns_isWaitedForByWorkThatIsDue() throws InterruptedException {
+    void isWaitedFor_isTrueOnlyWhenQueuedTaskIsDue() throws InterruptedException {
         try (IndexMaintenance maintenance = new IndexMaintenance()) {
             BackgroundExecutor merging = maintenance.merging();
             CountDownLatch running = new CountDownLatch(1);

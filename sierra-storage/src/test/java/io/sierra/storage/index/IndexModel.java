@@ -15,14 +15,14 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
- * Expected answers of an index, in plain maps, and a source of random events. Rebuilds read it as
- * the segments' data.
+ * A reference model of an index in plain maps, and a generator of random events. It also serves as
+ * the segment data from which indexes are rebuilt.
  */
 final class IndexModel implements SegmentEvents {
     private record Id(long high, long low) {}
 
     private record StreamKey(long high, long low) {
-        /** Every other stream has it. */
+        /** Half of the streams use their default partition key. */
         boolean hasDefaultPartitionKey() {
             return low % 2 == 0;
         }
@@ -31,7 +31,7 @@ final class IndexModel implements SegmentEvents {
     private static final int PARTITIONS = 3;
     private static final int MAX_PAGE = 7;
 
-    /** One frame in so many stands for lost events, if there are any. */
+    /** In a lossy model, one frame in this many is a loss marker. */
     private static final int LOSS_ODDS = 8;
 
     private final RandomGenerator random;
@@ -55,7 +55,7 @@ final class IndexModel implements SegmentEvents {
         this.lossy = lossy;
     }
 
-    /** A model with events lost for good, so that series have gaps. */
+    /** Creates a model that also generates lost events, so that series have gaps. */
     static IndexModel withLosses(RandomGenerator random, int streamCount) {
         return new IndexModel(random, streamCount, /* lossy= */ true);
     }
@@ -68,12 +68,11 @@ final class IndexModel implements SegmentEvents {
         return segments.size() - 1;
     }
 
-    /** Adds a random event, or a frame for lost ones, to the newest segment. */
+    /** Adds a random event or loss marker to the newest segment. */
     Item addFrame() {
         return lossy && random.nextInt(LOSS_ODDS) == 0 ? addLoss() : addEvent();
     }
 
-    /** Adds a random event to the newest segment. */
     Event addEvent() {
         StreamKey stream = randomStream();
         int partition = partitionOf(stream);
@@ -87,16 +86,16 @@ final class IndexModel implements SegmentEvents {
                         stream.low(),
                         stream(stream).end(),
                         stream.hasDefaultPartitionKey(),
-                        // The upper half hardly changes, as in UUIDs of version 7.
+                        // The upper half of the id rarely changes, as in a UUIDv7.
                         0x0190_0000_0000_7000L + ids.size() / 10,
                         random.nextInt(20) == 0 ? 7 : random.nextLong(),
                         offset);
         segments.getLast().add(event);
-        learn(event);
+        addToModel(event);
         return event;
     }
 
-    /** Adds lost events; only some of their versions are known. */
+    /** Adds a loss marker, which lists only some of the lost stream versions. */
     private Loss addLoss() {
         int partitionId = random.nextInt(PARTITIONS);
         long offset = nextOffset();
@@ -146,16 +145,11 @@ final class IndexModel implements SegmentEvents {
         return partitions.computeIfAbsent(partitionId, _ -> new SeriesModel());
     }
 
-    /** Frames of a segment. */
     List<Item> segment(int number) {
         return segments.get(number);
     }
 
-    /**
-     * Replaces the events of a segment by holes that name the highest versions.
-     *
-     * @return the events that were there
-     */
+    /** Replaces a segment's events with expiry markers, and returns the removed events. */
     List<Event> expire(int segment) {
         hasExpired = true;
         List<Event> events =
@@ -164,11 +158,11 @@ final class IndexModel implements SegmentEvents {
                         .map(Event.class::cast)
                         .toList();
         segments.get(segment)
-                .replaceAll(item -> item instanceof Event event ? holeFor(event) : item);
+                .replaceAll(item -> item instanceof Event event ? markerFor(event) : item);
         return events;
     }
 
-    private Loss holeFor(Event event) {
+    private Loss markerFor(Event event) {
         long high = event.streamKeyHigh();
         long low = event.streamKeyLow();
         boolean isLast = stream(new StreamKey(high, low)).last() == event.streamVersion();
@@ -185,10 +179,10 @@ final class IndexModel implements SegmentEvents {
         return hasExpired;
     }
 
-    /** Compares the answers that a stale index has to give, too. */
+    /** Checks the lookups of unexpired events, which even a stale index must answer correctly. */
     void checkLive(BucketIndex index) throws IOException {
         for (var stream : streams.entrySet()) {
-            same(
+            assertEqual(
                     index.lastStreamVersion(stream.getKey().high(), stream.getKey().low()),
                     stream.getValue().last());
         }
@@ -203,15 +197,16 @@ final class IndexModel implements SegmentEvents {
                         event.streamVersion(),
                         found,
                         1);
-                same(found[0], location);
+                assertEqual(found[0], location);
                 index.locateSequences(event.partitionId(), event.partitionSequence(), found, 1);
-                same(found[0], location);
-                same(index.findEvent(event.idHigh(), event.idLow(), at -> at == location), true);
+                assertEqual(found[0], location);
+                assertEqual(
+                        index.findEvent(event.idHigh(), event.idLow(), at -> at == location), true);
             }
         }
     }
 
-    /** Times that a segment was read to rebuild its index. */
+    /** Returns how many times a segment was replayed to rebuild its index. */
     int replays() {
         return replays;
     }
@@ -228,43 +223,37 @@ final class IndexModel implements SegmentEvents {
         return 1_000L + segments.get(segmentNumber).size();
     }
 
-    /** Compares every answer. */
+    /** Checks every possible lookup against the model. */
     void check(BucketIndex index) throws IOException {
         for (var stream : streams.entrySet()) checkStream(index, stream.getKey());
         for (int partition = 0; partition <= PARTITIONS; partition++) {
             checkPartition(index, partition);
         }
         for (var id : ids.entrySet()) {
-            same(find(index, id.getKey()), id.getValue());
+            assertEqual(find(index, id.getKey()), id.getValue());
         }
         checkAbsent(index);
     }
 
-    /**
-     * Compares what a prefetch finds: newest places of ids, last of streams, first of partitions.
-     */
+    /** Checks a prefetch of every event id, each stream's last event and each partition's first. */
     void checkPrefetch(BucketIndex index) throws IOException {
         List<Long> expected = new ArrayList<>();
         List<Long> expectedNumbers = new ArrayList<>();
-        Prefetch prefetch = wantAll(expected, expectedNumbers);
+        Prefetch prefetch = prefetchOfEverything(expected, expectedNumbers);
         index.prefetch(prefetch);
         assertThat(prefetch.count()).isEqualTo(expected.size());
         for (int n = 0; n < expected.size(); n++) {
-            same(prefetch.location(n), expected.get(n));
-            same(prefetch.foundNumber(n), expectedNumbers.get(n));
+            assertEqual(prefetch.location(n), expected.get(n));
+            assertEqual(prefetch.foundNumber(n), expectedNumbers.get(n));
             assertThat(prefetch.isLookedUp(n)).isTrue();
         }
         for (StreamKey key : streams.keySet()) {
             int n = prefetch.indexOfStream(key.high(), key.low(), 0);
-            same(prefetch.hasDefaultPartitionKey(n), key.hasDefaultPartitionKey());
+            assertEqual(prefetch.hasDefaultPartitionKey(n), key.hasDefaultPartitionKey());
         }
     }
 
-    /**
-     * Compares which frames a prefetch of all streams' ends asks for.
-     *
-     * @param sealedSegments of which there are indexes
-     */
+    /** Checks which frames a prefetch of all stream ends needs, given the flushed segment count. */
     void checkStreamEnds(BucketIndex index, int sealedSegments) throws IOException {
         Prefetch ends = new Prefetch(streams.size() + 2);
         streams.keySet().forEach(key -> ends.addStreamEnd(key.high(), key.low()));
@@ -275,8 +264,8 @@ final class IndexModel implements SegmentEvents {
         int sealed = 0;
         for (StreamKey key : streams.keySet()) {
             boolean isSealed = FrameLocation.segmentNumber(ends.location(n)) < sealedSegments;
-            same(ends.isSealed(n), isSealed);
-            same(ends.needsFrame(n++), !(isSealed && key.hasDefaultPartitionKey()));
+            assertEqual(ends.isSealed(n), isSealed);
+            assertEqual(ends.needsFrame(n++), !(isSealed && key.hasDefaultPartitionKey()));
             sealed += isSealed ? 1 : 0;
         }
         assertThat(sealed).isBetween(1, streams.size() - 1);
@@ -284,8 +273,8 @@ final class IndexModel implements SegmentEvents {
         assertThat(ends.needsFrame(n)).as("of a version").isTrue();
     }
 
-    /** Asks for all there is, and for an unknown id and stream. */
-    Prefetch wantAll(List<Long> expected, List<Long> expectedNumbers) {
+    /** Builds a prefetch of every id, stream and partition, plus an unknown id and stream. */
+    Prefetch prefetchOfEverything(List<Long> expected, List<Long> expectedNumbers) {
         Prefetch prefetch = new Prefetch(ids.size() + streams.size() + 2 * PARTITIONS + 2);
         ids.forEach((id, locations) -> {
             prefetch.addEvent(id.high, id.low);
@@ -322,11 +311,12 @@ final class IndexModel implements SegmentEvents {
             FoundEvent found = new FoundEvent();
             long last = index.lastStreamVersionUpTo(high, low, version, found);
             checkLastUpTo(expected, version, last, found);
-            same(index.firstStreamVersionFrom(high, low, version), expected.firstFrom(version));
+            assertEqual(
+                    index.firstStreamVersionFrom(high, low, version), expected.firstFrom(version));
         }
     }
 
-    /** The key is unknown in a segment that lost a stream's first version. */
+    /** The index may not know the partition key of a stream that has lost versions. */
     private void checkPartitionKey(BucketIndex index, StreamKey key) throws IOException {
         FoundEvent found = new FoundEvent();
         index.lastStreamVersionUpTo(key.high(), key.low(), Long.MAX_VALUE, found);
@@ -349,28 +339,28 @@ final class IndexModel implements SegmentEvents {
 
     private static void checkLastUpTo(
             SeriesModel expected, long number, long last, FoundEvent found) {
-        same(last, expected.lastUpTo(number));
-        if (last >= 0) same(found.location(), expected.location(last));
+        assertEqual(last, expected.lastUpTo(number));
+        if (last >= 0) assertEqual(found.location(), expected.location(last));
     }
 
-    private interface Locate {
+    private interface PagedLookup {
         int locate(long number, long[] page, int max) throws IOException;
     }
 
-    /** Pages begin everywhere if there are gaps, else where the one before has ended. */
-    private void checkPages(SeriesModel expected, Locate index) throws IOException {
+    /** Checks paged lookups: from every number in a lossy model, otherwise page after page. */
+    private void checkPages(SeriesModel expected, PagedLookup index) throws IOException {
         long[] page = new long[MAX_PAGE];
         for (long number = 0; number <= expected.end(); ) {
             int max = 1 + (int) (number % MAX_PAGE);
             int found = index.locate(number, page, max);
-            same(found, expected.countFrom(number, max));
-            for (int i = 0; i < found; i++) same(page[i], expected.location(number + i));
+            assertEqual(found, expected.countFrom(number, max));
+            for (int i = 0; i < found; i++) assertEqual(page[i], expected.location(number + i));
             number += lossy ? 1 : Math.max(1, found);
         }
     }
 
-    /** Saves a matcher for each of many comparisons. */
-    private static void same(Object actual, Object expected) {
+    /** Asserts equality without creating an AssertJ object for each of the many comparisons. */
+    private static void assertEqual(Object actual, Object expected) {
         if (!actual.equals(expected)) assertThat(actual).isEqualTo(expected);
     }
 
@@ -381,7 +371,7 @@ final class IndexModel implements SegmentEvents {
             assertThat(index.locateStreamVersions(high, i, i, new long[1], 1)).isZero();
             assertThat(find(index, new Id(high, i))).isEmpty();
         }
-        // Same upper half, other lower half.
+        // A key that matches only in its upper half must not be found.
         for (StreamKey key : keys) {
             assertThat(index.lastStreamVersion(key.high(), ~key.low())).isEqualTo(-1);
         }
@@ -410,13 +400,13 @@ final class IndexModel implements SegmentEvents {
         return keys.get(random.nextInt(bound));
     }
 
-    private void learn(Event event) {
+    private void addToModel(Event event) {
         long location = FrameLocation.pack(newestSegment(), event.frameFileOffset());
         stream(new StreamKey(event.streamKeyHigh(), event.streamKeyLow())).add(location);
         partition(event.partitionId()).add(location);
         List<Long> locations =
                 ids.computeIfAbsent(new Id(event.idHigh(), event.idLow()), _ -> new ArrayList<>());
-        // A location is shown once, the newest first.
+        // The index returns each location once, newest first.
         if (!locations.contains(location)) locations.add(location);
         locations.sort(Comparator.reverseOrder());
     }

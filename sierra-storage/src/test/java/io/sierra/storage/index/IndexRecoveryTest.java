@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 class IndexRecoveryTest {
     private static final int SEGMENTS = 3;
 
-    /** The opening may fail later and be repeated. */
+    /** Opening a bucket may fail at a later step, and then calls finish again. */
     @Test
-    void finish_givesTheSameIndexAgain() throws IOException {
+    void finish_calledTwice_returnsSameIndex() throws IOException {
         MemoryDevice device = new MemoryDevice();
         IndexModel model = new IndexModel(new Random(1), 5);
         for (int segment = 0; segment < SEGMENTS; segment++) {

@@ -23,14 +23,14 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Appends wait for the last version that is not lost. */
+/** Appends look up a stream's last surviving version, so skipping lost versions must be fast. */
 class LostVersionLookupTest {
     private static final SegmentId SEGMENT = new SegmentId(0, 0, 0);
     private static final long FRAME = 64;
     private static final int LOST = 1_000;
 
     @Test
-    void lostVersionsOfOneFrame_areOneStep() throws IOException {
+    void moveToLast_skipsLostVersionRangeInOneStep() throws IOException {
         StreamId streamId = StreamId.of("gone");
         StreamKey stream = StreamKey.of(streamId, 0);
         Versions versions = new Versions(stream.high(), stream.low(), 0, LOST);

@@ -5,12 +5,12 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps background work until a test runs it. Delays are not waited for. */
+/** Queues background tasks until the test runs them. Ignores delays. */
 public final class ManualExecutor implements BackgroundExecutor, Executor {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private long lastDelayMillis;
 
-    /** Indexes that this executor keeps: merged two at a time, and no further in quiet times. */
+    /** Returns options that use only this executor, with a fan-out of 2 and no idle merges. */
     IndexOptions toOptions() {
         return new IndexOptions(
                 this,
@@ -34,31 +34,31 @@ public final class ManualExecutor implements BackgroundExecutor, Executor {
         schedule(task, 0);
     }
 
-    /** Runs one task; false if there is none. */
+    /** Runs the next task; returns false if there is none. */
     public boolean runOne() {
         Runnable task = poll();
         if (task != null) task.run();
         return task != null;
     }
 
-    /** Runs tasks, and those that they schedule, until none is left or {@code limit} have run. */
+    /** Runs tasks, including newly scheduled ones, until none is left or {@code limit} have run. */
     public int runAll(int limit) {
         int done = 0;
         while (done < limit && runOne()) done++;
         return done;
     }
 
-    /** Whether no task waits. */
+    /** Returns true if no task is queued. */
     public synchronized boolean isIdle() {
         return tasks.isEmpty();
     }
 
-    /** Drops what waits. */
+    /** Discards all queued tasks. */
     public synchronized void clear() {
         tasks.clear();
     }
 
-    /** Delay of the task that was scheduled last. */
+    /** Returns the delay of the most recently scheduled task. */
     synchronized long lastDelayMillis() {
         return lastDelayMillis;
     }

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Readers look up what a writer adds at the same time. Every answer names itself in its offset. */
+/** Runs lookups during writes. Each frame offset encodes its event, so results can be checked. */
 class OpenIndexConcurrencyTest {
     private static final int SEGMENT = 3;
     private static final int EVENTS = 60_000;
@@ -29,23 +29,23 @@ class OpenIndexConcurrencyTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void readersSeeWholeEntriesOnlyAndAllThatWasPublished(long seed) throws Exception {
-        Plan plan = Plan.of(new Random(seed));
+    void concurrentReaders_seeAllPublishedAndNoPartialEntries(long seed) throws Exception {
+        Workload workload = Workload.of(new Random(seed));
         OpenIndex index = new OpenIndex(SEGMENT);
         AtomicInteger published = new AtomicInteger();
         try (ExecutorService readers = Executors.newFixedThreadPool(READERS)) {
             List<Future<?>> running = new ArrayList<>();
             for (int i = 0; i < READERS; i++) {
                 Random random = new Random(seed * 31 + i);
-                running.add(readers.submit(() -> read(plan, index, published, random)));
+                running.add(readers.submit(() -> read(workload, index, published, random)));
             }
             try {
                 for (int event = 0; event < EVENTS; event++) {
-                    plan.add(index, event);
+                    workload.add(index, event);
                     published.set(event + 1);
                 }
             } finally {
-                // Lets the readers end in any case.
+                // Let the readers finish even if the writer fails.
                 published.set(EVENTS);
             }
             for (Future<?> reader : running) reader.get();
@@ -53,20 +53,21 @@ class OpenIndexConcurrencyTest {
         assertThat(index.eventCount()).isEqualTo(EVENTS);
     }
 
-    private static void read(Plan plan, OpenIndex index, AtomicInteger published, Random random) {
+    private static void read(
+            Workload workload, OpenIndex index, AtomicInteger published, Random random) {
         for (int seen = 0; seen < EVENTS; ) {
             seen = published.get();
-            // Picks mostly events being added now or soon.
+            // Mostly pick events that the writer is adding right now.
             int event =
                     random.nextInt(4) == 0 ? random.nextInt(EVENTS) : seen + random.nextInt(9) - 4;
-            if (event >= 0 && event < EVENTS) plan.check(index, event, event < seen);
+            if (event >= 0 && event < EVENTS) workload.check(index, event, event < seen);
         }
     }
 
-    /** Stream and version of each event. */
-    private record Plan(int[] streams, int[] versions) {
+    /** The pregenerated stream and version of each event. */
+    private record Workload(int[] streams, int[] versions) {
 
-        static Plan of(Random random) {
+        static Workload of(Random random) {
             int[] streams = new int[EVENTS];
             int[] versions = new int[EVENTS];
             int[] next = new int[EVENTS];
@@ -77,14 +78,14 @@ class OpenIndexConcurrencyTest {
                 streams[event] = stream;
                 versions[event] = next[stream]++;
             }
-            return new Plan(streams, versions);
+            return new Workload(streams, versions);
         }
 
         private static long keyHigh(int stream) {
             return IndexHash.mix(stream + 1);
         }
 
-        /** Names the stream and version of its event. */
+        /** Returns a frame offset that encodes the event's stream and version. */
         private long offset(int event) {
             long units = (long) streams[event] << VERSION_BITS | versions[event];
             return units * FrameLocation.ALIGNMENT_BYTES;
@@ -110,20 +111,22 @@ class OpenIndexConcurrencyTest {
             int version = versions[event];
             long expected = FrameLocation.pack(SEGMENT, offset(event));
             long last = index.streams().lastNumber(keyHigh(stream), stream);
-            if (isPublished) same(Math.max(last, version), last);
+            if (isPublished) assertEqual(Math.max(last, version), last);
 
             long[] location = new long[1];
             locate(index.streams(), keyHigh(stream), stream, version, location);
-            if (isPublished || location[0] != FrameLocation.NONE) same(expected, location[0]);
+            if (isPublished || location[0] != FrameLocation.NONE)
+                assertEqual(expected, location[0]);
 
             int partition = event % PARTITIONS;
             long keyHigh = IndexHash.ofPartition(partition);
             locate(index.partitions(), keyHigh, partition, event / PARTITIONS, location);
-            if (isPublished || location[0] != FrameLocation.NONE) same(expected, location[0]);
+            if (isPublished || location[0] != FrameLocation.NONE)
+                assertEqual(expected, location[0]);
 
             long hash = IndexHash.ofEvent(stream, version);
             long units = index.events().newestBelow(hash, FrameLocation.UNITS_END);
-            if (isPublished || units >= 0) same(offset(event) / 8, units);
+            if (isPublished || units >= 0) assertEqual(offset(event) / 8, units);
         }
 
         private static void locate(
@@ -132,7 +135,7 @@ class OpenIndexConcurrencyTest {
             series.locate(keyHigh, keyLow, number, number + 1, SEGMENT, location);
         }
 
-        private static void same(long expected, long actual) {
+        private static void assertEqual(long expected, long actual) {
             if (expected != actual) assertThat(actual).isEqualTo(expected);
         }
     }

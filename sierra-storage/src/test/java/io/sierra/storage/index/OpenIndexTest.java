@@ -23,7 +23,7 @@ class OpenIndexTest {
     private final OpenIndex index = new OpenIndex(5);
 
     @Test
-    void add_gapInAStream_isRefused() {
+    void add_skippedStreamVersion_throws() {
         index.accept(new Event(1, 0, 10, 11, 4, false, 0, 1, 8));
         assertThatThrownBy(() -> index.accept(new Event(1, 1, 10, 11, 6, false, 0, 2, 16)))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -31,7 +31,7 @@ class OpenIndexTest {
     }
 
     @Test
-    void add_gapInAPartition_isRefused() {
+    void add_repeatedPartitionSequence_throws() {
         index.accept(new Event(1, 7, 10, 11, 0, false, 0, 1, 8));
         assertThatThrownBy(() -> index.accept(new Event(1, 7, 10, 12, 0, false, 0, 2, 16)))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -39,7 +39,7 @@ class OpenIndexTest {
     }
 
     @Test
-    void add_impossibleOffset_isRefused() {
+    void add_invalidFrameOffset_throws() {
         for (long offset : new long[] {-8, 4, FrameLocation.FILE_OFFSET_END}) {
             assertThatThrownBy(() -> index.accept(new Event(1, 0, 10, 11, 0, false, 0, 1, offset)))
                     .isInstanceOf(IllegalArgumentException.class);
@@ -52,7 +52,7 @@ class OpenIndexTest {
     }
 
     @Test
-    void locate_givesWhatIsInTheRange_andWhereTheSeriesBegins() {
+    void locate_returnsLocationsInRangeAndFirstVersion() {
         index.accept(new Event(1, 7, 10, 11, 4, false, 0, 1, 8));
         index.accept(new Event(1, 8, 10, 11, 5, false, 0, 2, 16));
         MemorySeriesIndex streams = index.streams();
@@ -63,7 +63,7 @@ class OpenIndexTest {
         assertThat(located(streams, 12, 4, 6)).containsExactly(6, 0, 0);
     }
 
-    /** The result of locate, then its locations. */
+    /** Returns the result of {@code locate}, followed by the locations that it found. */
     private static long[] located(MemorySeriesIndex streams, long keyLow, long first, long end) {
         long[] locations = new long[(int) (end - first)];
         long begin = streams.locate(10, keyLow, first, end, 5, locations);
@@ -75,12 +75,12 @@ class OpenIndexTest {
     }
 
     @Test
-    void cursors_areSorted_andHaveAll() throws IOException {
+    void cursors_returnAllEntriesInSortedOrder() throws IOException {
         Random random = new Random(1);
         Map<Long, Integer> counts = new HashMap<>();
         List<Long> hashes = new ArrayList<>();
         for (int i = 0; i < 30_000; i++) {
-            // Half of the keys lie at either end, where tables wrap around.
+            // The keys cluster at both ends of the key range, where linear probing wraps around.
             long key = random.nextInt(3_000) * (random.nextBoolean() ? 1L : -1L);
             int version = counts.merge(key, 1, Integer::sum) - 1;
             index.accept(new Event(i % 7, i / 7, key, ~key, version, false, i, i, 8L * i));
@@ -106,7 +106,7 @@ class OpenIndexTest {
     }
 
     @Test
-    void memory_staysSmallPerEventAndStream() {
+    void memoryPerEvent_isSmallAndAccuratelyReported() {
         Random random = new Random(1);
         int events = 200_000;
         long usedBefore = usedHeapBytes();
@@ -116,7 +116,7 @@ class OpenIndexTest {
         }
         assertThat(index.memoryBytes() / events).isLessThan(110);
         assertThat(usedHeapBytes() - usedBefore)
-                .as("all that there is, is counted, but for objects around arrays")
+                .as("memoryBytes() covers everything except object overhead")
                 .isLessThan(index.memoryBytes() * 11 / 10);
     }
 
@@ -135,7 +135,7 @@ class OpenIndexTest {
     }
 
     @Test
-    void gapThatNoLossExplains_isRefused() {
+    void add_gapWithoutLossMarker_throws() {
         index.accept(new Event(1, 0, 10, 11, 0, false, 0, 1, 8));
         index.accept(new Event(2, 0, 20, 21, 0, false, 0, 2, 16));
         index.accept(new Loss(1, 1, 4, List.of(new Versions(10, 11, 1, 2)), 24));
@@ -150,9 +150,9 @@ class OpenIndexTest {
         assertThat(located(index.streams(), 11, 1, 4)).containsExactly(0, at(24), at(24), 0);
     }
 
-    /** Many losses leave each series in pieces, which are found however the table grows. */
+    /** Gaps split each series into ranges, which must stay findable as the hash table grows. */
     @Test
-    void pieces_areFoundByTheirNumbers() {
+    void seriesWithGaps_lookupsMatchSortedMap() {
         Random random = new Random(7);
         MemorySeriesIndex series = new MemorySeriesIndex(2, new PostingLists());
         Map<Long, NavigableMap<Long, Integer>> expected = new HashMap<>();
@@ -162,23 +162,23 @@ class OpenIndexTest {
                     expected.computeIfAbsent(key, _ -> new TreeMap<>());
             long next = numbers.isEmpty() ? 0 : numbers.lastKey() + 1;
             long number = random.nextInt(4) == 0 ? next + random.nextInt(5) : next;
-            series.add(key, ~key, number, flagOf(i), i, /* mayBeBehindGap= */ true);
+            series.add(key, ~key, number, flagOf(i), i, /* allowGap= */ true);
             numbers.put(number, i);
         }
-        long pieces = 0;
+        long ranges = 0;
         for (Map.Entry<Long, NavigableMap<Long, Integer>> one : expected.entrySet()) {
-            pieces += assertPieces(series, one.getKey(), one.getValue());
+            ranges += assertRanges(series, one.getKey(), one.getValue());
         }
-        assertThat(series.count()).isEqualTo(pieces);
-        assertThat(series.postingCount()).isEqualTo(2_999 - pieces);
+        assertThat(series.count()).isEqualTo(ranges);
+        assertThat(series.postingCount()).isEqualTo(2_999 - ranges);
     }
 
     private static boolean flagOf(int units) {
         return units % 8 != 0;
     }
 
-    /** Whether all numbers of the piece that this one is in have the flag. */
-    private static boolean flagOfPiece(NavigableMap<Long, Integer> numbers, long number) {
+    /** Returns true if all numbers in the gapless range around {@code number} have the flag. */
+    private static boolean flagOfRange(NavigableMap<Long, Integer> numbers, long number) {
         long first = number;
         while (numbers.containsKey(first - 1)) {
             first--;
@@ -190,10 +190,10 @@ class OpenIndexTest {
         return flag;
     }
 
-    private static long assertPieces(
+    private static long assertRanges(
             MemorySeriesIndex series, long key, NavigableMap<Long, Integer> numbers) {
         FoundEvent found = new FoundEvent();
-        long pieces = 0;
+        long ranges = 0;
         for (long number = 0; number <= numbers.lastKey() + 2; number++) {
             assertThat(series.lastNumberUpTo(key, ~key, number, 0, found))
                     .isEqualTo(orNone(numbers.floorKey(number)));
@@ -201,15 +201,15 @@ class OpenIndexTest {
                 int units = numbers.floorEntry(number).getValue();
                 assertThat(FrameLocation.fileOffset(found.location())).isEqualTo(8L * units);
                 assertThat(found.hasDefaultPartitionKey())
-                        .isEqualTo(flagOfPiece(numbers, numbers.floorKey(number)));
+                        .isEqualTo(flagOfRange(numbers, numbers.floorKey(number)));
             }
             assertThat(series.firstNumberFrom(key, ~key, number))
                     .isEqualTo(orNone(numbers.ceilingKey(number)));
-            if (numbers.containsKey(number) && !numbers.containsKey(number - 1)) pieces++;
+            if (numbers.containsKey(number) && !numbers.containsKey(number - 1)) ranges++;
             assertRange(series, key, numbers, number);
         }
         assertThat(series.lastNumber(key, ~key)).isEqualTo(numbers.lastKey());
-        return pieces;
+        return ranges;
     }
 
     private static void assertRange(
@@ -228,20 +228,20 @@ class OpenIndexTest {
         return number == null ? -1 : number;
     }
 
-    /** As in a partition in which every second event has expired. */
+    /** Simulates a partition in which expired ranges alternate with live events. */
     @Test
-    void manyHoles_takeNoLongerThanEvents() {
+    void manyExpiredRanges_areIndexedAndFound() {
         OpenIndex index = new OpenIndex(0);
-        int holes = 200_000;
-        for (int i = 0; i < holes; i++) {
+        int gaps = 200_000;
+        for (int i = 0; i < gaps; i++) {
             index.accept(new EventSink.Loss(0, 3L * i, 3L * i + 2, List.of(), 16L * i));
             index.accept(
                     new EventSink.Event(0, 3L * i + 2, 1, 2, 2L * i, false, i, 0, 16L * i + 8));
         }
 
         long partition = IndexHash.ofPartition(0);
-        assertThat(index.itemCount()).isEqualTo(2 * holes);
-        assertThat(index.partitions().lastNumber(partition, 0)).isEqualTo(3L * holes - 1);
+        assertThat(index.itemCount()).isEqualTo(2 * gaps);
+        assertThat(index.partitions().lastNumber(partition, 0)).isEqualTo(3L * gaps - 1);
         assertThat(index.partitions().firstNumberFrom(partition, 0, 301)).isEqualTo(302);
         assertThat(index.streams().lastNumberUpTo(1, 2, 301, 0, new FoundEvent())).isEqualTo(300);
     }

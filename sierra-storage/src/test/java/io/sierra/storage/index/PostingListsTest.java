@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class PostingListsTest {
 
     @Test
-    void chunks_followOneAnotherAndStayBelowTheirLimit() {
+    void chunks_areContiguousAndCappedAt1024() {
         int chunk = 0;
         for (int index = 0; index < 100_000; index++) {
             if (index == PostingLists.startOf(chunk + 1)) chunk++;
@@ -20,7 +20,7 @@ class PostingListsTest {
     }
 
     @Test
-    void get_anyStateAtAnyTime_seesWhatItHadThen() {
+    void get_withOlderState_isUnaffectedByLaterAppends() {
         PostingLists postings = new PostingLists();
         int count = 70_000;
         long state = postings.start(-1);
@@ -36,7 +36,7 @@ class PostingListsTest {
     }
 
     @Test
-    void append_manySeriesInTurn_keepsThemApart() {
+    void append_interleavedLists_staySeparate() {
         PostingLists postings = new PostingLists();
         long[] states = new long[1_000];
         for (int series = 0; series < states.length; series++)
@@ -54,14 +54,14 @@ class PostingListsTest {
     }
 
     @Test
-    void memory_ofLoneEvents_isNone() {
+    void singleOffsetLists_allocateNoMemory() {
         PostingLists postings = new PostingLists();
         for (int i = 0; i < 1_000; i++) postings.start(i);
         assertThat(postings.memoryBytes()).isZero();
     }
 
     @Test
-    void allocate_longerThanAPage_worksBesideShortOnes() {
+    void intArena_mixesOversizedAndSmallArrays() {
         IntArena arena = new IntArena();
         int small = arena.allocate(3);
         int large = arena.allocate(100_000);

@@ -16,44 +16,44 @@ class PrefetchTest {
     private final IndexModel model = new IndexModel(new Random(5), 300);
     private final MemoryDevice device = new MemoryDevice();
 
-    /** Runs, tables of one segment, segments that wait for their index, and an open one. */
+    /** Covers runs, segment tables, a sealed index that is not flushed yet, and the open index. */
     @Test
-    void locations_areThoseOfTheLookUps() throws IOException {
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(7, 500);
-            world.addEvents(500);
-            world.rollOver();
-            world.addEvents(500);
-            assertThat(world.index.status().runs()).isEqualTo(2);
-            assertThat(world.index.status().pendingSeals()).isEqualTo(1);
-            model.checkPrefetch(world.index);
+    void prefetch_findsSameLocationsAsLookups() throws IOException {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(7, 500);
+            fixture.addEvents(500);
+            fixture.rollOver();
+            fixture.addEvents(500);
+            assertThat(fixture.index.status().runs()).isEqualTo(2);
+            assertThat(fixture.index.status().pendingSeals()).isEqualTo(1);
+            model.checkPrefetch(fixture.index);
         }
     }
 
-    /** The newest tables have a bit each; the others are asked in turn. */
+    /** The candidate bit mask covers 64 tables; older tables must be probed one by one. */
     @Test
-    void moreTablesThanBits_areAllLookedInto() throws IOException {
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
+    void prefetch_moreThan64Tables_searchesAll() throws IOException {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
             for (int i = 0; i < Long.SIZE + 6; i++) {
-                world.addEvents(30);
-                world.rollOver();
-                world.sealing.runAll(10); // merges nothing
+                fixture.addEvents(30);
+                fixture.rollOver();
+                fixture.sealing.runAll(10); // flush only, without merging
             }
-            assertThat(world.index.status().segmentTables()).isEqualTo(Long.SIZE + 6);
-            model.checkPrefetch(world.index);
+            assertThat(fixture.index.status().segmentTables()).isEqualTo(Long.SIZE + 6);
+            model.checkPrefetch(fixture.index);
         }
     }
 
     @Test
-    void emptyIndex_hasNoLocations() throws IOException {
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(2, 0);
-            model.checkPrefetch(world.index);
+    void prefetch_emptyIndex_findsNothing() throws IOException {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(2, 0);
+            model.checkPrefetch(fixture.index);
         }
     }
 
     @Test
-    void furtherLookUpsThanItHasRoomFor_areLeftOut() {
+    void lookupsBeyondCapacity_areIgnored() {
         Prefetch prefetch = new Prefetch(2);
         prefetch.addEvent(1, 1);
         prefetch.addPartition(1, 0);
@@ -63,55 +63,52 @@ class PrefetchTest {
         assertThat(prefetch.count()).isZero();
     }
 
-    /** Others need the frame to tell their key, or whether it may be seen. */
+    /** Any other stream needs its frame, to read the partition key or check the watermark. */
     @Test
-    void endOfAStreamWithItsDefaultPartitionKey_needsNoFrame() throws IOException {
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(2, 500);
-            world.addEvents(100);
-            model.checkStreamEnds(world.index, 2);
+    void sealedStreamEndWithDefaultPartitionKey_needsNoFrame() throws IOException {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(2, 500);
+            fixture.addEvents(100);
+            model.checkStreamEnds(fixture.index, 2);
         }
     }
 
-    /** A prefetch leaves damage to the look-up, which repairs it. */
     @Test
-    void badIndex_isLeftToTheLookUp() throws IOException {
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            world.addSegments(1, 20_000);
+    void prefetch_corruptIndex_leavesRebuildToLookup() throws IOException {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            fixture.addSegments(1, 20_000);
         }
         String path = IndexFixture.BUCKET + "/segments/0000000000/index.eidx";
         device.flipBits(path, IndexBlock.LENGTH + 100, 1);
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
             int replays = model.replays();
-            Prefetch prefetch = model.wantAll(new ArrayList<>(), new ArrayList<>());
-            world.index.prefetch(prefetch);
-            assertThat(prefetch.places().isEmpty())
-                    .as("nothing is left to be touched when it is mapped no more")
-                    .isTrue();
+            Prefetch prefetch = model.prefetchOfEverything(new ArrayList<>(), new ArrayList<>());
+            fixture.index.prefetch(prefetch);
+            assertThat(prefetch.places().isEmpty()).as("no range may outlive its mapping").isTrue();
             for (int n = 0; n < prefetch.count(); n++) {
-                assertThat(prefetch.isLookedUp(n)).isFalse(); // the bad index has no answer
+                assertThat(prefetch.isLookedUp(n)).isFalse(); // the prefetch was abandoned
             }
             assertThat(model.replays()).isEqualTo(replays);
-            world.check();
+            fixture.check();
             assertThat(model.replays()).isEqualTo(replays + 1);
-            model.checkPrefetch(world.index);
+            model.checkPrefetch(fixture.index);
         }
     }
 
-    /** Places of two segments in turns, each of one to three cache lines. */
+    /** Adds interleaved ranges of two memory segments, each one to three cache lines long. */
     @Test
-    void everyLineOfEveryPlace_isRead() {
+    void touchList_readsEveryCacheLineOfEveryRange() {
         MemorySegment ones = segmentOf((byte) 1);
         MemorySegment hundreds = segmentOf((byte) 100);
-        TouchList places = new TouchList();
+        TouchList ranges = new TouchList();
         int expected = 0;
         for (int i = 0; i < 200; i++) {
             int lines = 1 + i % 3;
             long start = 64L * (i % 7);
-            places.add(i % 5 < 2 ? ones : hundreds, start + 1, start + 64L * lines);
+            ranges.add(i % 5 < 2 ? ones : hundreds, start + 1, start + 64L * lines);
             expected += lines * (i % 5 < 2 ? 1 : 100);
         }
-        assertThat(places.sum()).isEqualTo(expected);
+        assertThat(ranges.sum()).isEqualTo(expected);
     }
 
     private static MemorySegment segmentOf(byte value) {
@@ -121,15 +118,15 @@ class PrefetchTest {
     }
 
     @Test
-    void places_beyondASegment_areLeftOut() {
-        TouchList places = new TouchList();
+    void touchList_clampsRangesToTheSegment() {
+        TouchList ranges = new TouchList();
         MemorySegment segment = MemorySegment.ofArray(new byte[100]);
         for (int i = -500; i < 500; i++) {
-            places.add(segment, i, i + 130L);
+            ranges.add(segment, i, i + 130L);
         }
-        places.add(MemorySegment.ofArray(new byte[0]), 0, 1);
-        assertThat(places.isEmpty()).isFalse();
-        places.touch(); // reads nothing outside
-        assertThat(places.isEmpty()).isTrue();
+        ranges.add(MemorySegment.ofArray(new byte[0]), 0, 1);
+        assertThat(ranges.isEmpty()).isFalse();
+        ranges.touch(); // must not read out of bounds
+        assertThat(ranges.isEmpty()).isTrue();
     }
 }

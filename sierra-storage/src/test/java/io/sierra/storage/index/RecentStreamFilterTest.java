@@ -15,11 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The filter of the newest tables: it spares their filters, and never hides a stream. */
+/** The recent stream filter must save per-table filter probes, and never hide a stream. */
 class RecentStreamFilterTest {
     private static final int STREAMS_EACH = 20;
 
-    /** Two halves of 170 streams each. */
+    /** Gives two filter halves with a capacity of 170 streams each. */
     private static final int FILTER_BYTES = 512;
 
     private final MemoryDevice device = new MemoryDevice();
@@ -81,7 +81,7 @@ class RecentStreamFilterTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void streamThatExists_isFoundThroughRestartsMergesAndRebuilds(long seed) throws IOException {
+    void existingStream_isFoundAcrossRestartsMergesAndRebuilds(long seed) throws IOException {
         Random random = new Random(seed);
         int fanOut = 2 + random.nextInt(15);
         index.close();
@@ -104,7 +104,7 @@ class RecentStreamFilterTest {
         }
     }
 
-    /** Asks singly, and in groups as appends do, between streams that do not exist. */
+    /** Looks up every stream, singly and in prefetch batches mixed with absent streams. */
     private void checkAll() throws IOException {
         Prefetch wanted = new Prefetch(2 * STREAMS_EACH);
         for (List<Event> segment : segments) {
@@ -123,7 +123,7 @@ class RecentStreamFilterTest {
     }
 
     @Test
-    void newStream_asksNoneOfTheNewestTables_afterARestartToo() throws IOException {
+    void lookupOfNewStream_skipsNewestTables_alsoAfterRestart() throws IOException {
         for (int i = 0; i < 12; i++) addSegment();
         background.runAll(100);
         assertThat(probesForNewStream()).isLessThan(0.5);
@@ -132,7 +132,9 @@ class RecentStreamFilterTest {
         open();
         addSegment();
         background.runAll(100);
-        assertThat(probesForNewStream()).as("a half has room for 8 of 12").isBetween(4.0, 4.5);
+        assertThat(probesForNewStream())
+                .as("one half covers 8 of the 12 tables")
+                .isBetween(4.0, 4.5);
     }
 
     private double probesForNewStream() throws IOException {

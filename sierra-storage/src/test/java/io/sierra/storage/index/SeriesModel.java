@@ -6,7 +6,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Numbers and locations of a series, some of which may be missing. */
+/** The reference model of one stream or partition: its numbers and locations, with gaps. */
 final class SeriesModel {
     private final NavigableMap<Long, Long> locations = new TreeMap<>();
     private long end;
@@ -15,12 +15,12 @@ final class SeriesModel {
         locations.put(end++, location);
     }
 
-    /** Leaves out the next numbers. */
+    /** Skips the next numbers, which creates a gap. */
     void skip(int count) {
         end += count;
     }
 
-    /** The number that comes next. */
+    /** Returns the next number to be assigned. */
     long end() {
         return end;
     }
@@ -29,22 +29,22 @@ final class SeriesModel {
         return requireNonNull(locations.get(number));
     }
 
-    /** The last number that is there, or -1. */
+    /** Returns the highest existing number, or -1. */
     long last() {
         return lastUpTo(Long.MAX_VALUE);
     }
 
-    /** The largest number up to this one that is there, or -1. */
+    /** Returns the highest existing number at or below {@code number}, or -1. */
     long lastUpTo(long number) {
         return orNone(locations.floorKey(number));
     }
 
-    /** The smallest number from this one on that is there, or -1. */
+    /** Returns the lowest existing number at or above {@code number}, or -1. */
     long firstFrom(long number) {
         return orNone(locations.ceilingKey(number));
     }
 
-    /** How many numbers from this one on are there without a gap, at most {@code max}. */
+    /** Counts the consecutive existing numbers from {@code number} on, up to {@code max}. */
     int countFrom(long number, int max) {
         int count = 0;
         while (count < max && locations.containsKey(number + count)) count++;

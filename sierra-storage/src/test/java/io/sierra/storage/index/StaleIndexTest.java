@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Indexes of segments that have lost expired events. */
+/** Tests the indexes of segments from which compaction has removed expired events. */
 class StaleIndexTest {
     private static final int FAN_OUT = 2;
     private static final int EVENTS = 20;
@@ -32,25 +32,25 @@ class StaleIndexTest {
     private final Map<Integer, List<Event>> expired = new HashMap<>();
     private IndexModel model = new IndexModel(new Random(1), 15);
 
-    private void expire(IndexFixture world, int... segments) throws IOException {
+    private void expire(IndexFixture fixture, int... segments) throws IOException {
         for (int segment : segments) {
             expired.computeIfAbsent(segment, model::expire);
-            world.index.renew(segment);
+            fixture.index.renew(segment);
         }
     }
 
-    /** Segments whose expired events the index still knows. */
-    private Set<Integer> stale(IndexFixture world) throws IOException {
+    /** Returns the segments whose expired events are still in the index. */
+    private Set<Integer> stale(IndexFixture fixture) throws IOException {
         Set<Integer> stale = new HashSet<>();
         for (var segment : expired.entrySet()) {
             for (Event event : segment.getValue()) {
                 long location = FrameLocation.pack(segment.getKey(), event.frameFileOffset());
-                if (world.index.findEvent(event.idHigh(), event.idLow(), at -> at == location)) {
+                if (fixture.index.findEvent(event.idHigh(), event.idLow(), at -> at == location)) {
                     stale.add(segment.getKey());
                 }
             }
         }
-        model.checkLive(world.index);
+        model.checkLive(fixture.index);
         return stale;
     }
 
@@ -59,40 +59,40 @@ class StaleIndexTest {
     }
 
     @Test
-    void segment_isRenewedAtOnce_andRunWhenHalfIsStale() throws IOException {
-        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
-            world.addSegments(5, EVENTS);
-            expire(world, 1, 4);
-            world.index.renewRuns();
-            world.settle();
-            assertThat(stale(world)).containsExactly(1);
+    void segmentIsReindexedImmediately_runOnlyWhenHalfStale() throws IOException {
+        try (IndexFixture fixture = IndexFixture.open(disk, model, FAN_OUT)) {
+            fixture.addSegments(5, EVENTS);
+            expire(fixture, 1, 4);
+            fixture.index.renewRuns();
+            fixture.settle();
+            assertThat(stale(fixture)).containsExactly(1);
 
-            expire(world, 2);
+            expire(fixture, 2);
         }
-        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
-            world.settle();
+        try (IndexFixture fixture = IndexFixture.open(disk, model, FAN_OUT)) {
+            fixture.settle();
 
-            assertThat(stale(world)).isEmpty();
+            assertThat(stale(fixture)).isEmpty();
             assertThat(model.replays()).as("segments that were read").isEqualTo(3);
             assertThat(ownFiles(disk, 1)).isEmpty();
-            assertThat(world.index.status().rebuilds()).isZero();
+            assertThat(fixture.index.status().rebuilds()).isZero();
         }
     }
 
     @Test
     void merge_dropsStaleEntries() throws IOException {
-        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
-            world.addSegments(4, EVENTS);
-            expire(world, 1);
-            world.addSegments(4, EVENTS);
+        try (IndexFixture fixture = IndexFixture.open(disk, model, FAN_OUT)) {
+            fixture.addSegments(4, EVENTS);
+            expire(fixture, 1);
+            fixture.addSegments(4, EVENTS);
 
-            assertThat(stale(world)).isEmpty();
+            assertThat(stale(fixture)).isEmpty();
             assertThat(model.replays()).isOne();
         }
     }
 
     @Test
-    void renewalDuringAMerge_isNotForgotten() throws IOException {
+    void segmentReindexedDuringMerge_stillTriggersRunRewrite() throws IOException {
         List<IndexFixture> toDisturb = new ArrayList<>();
         Device device =
                 (Device)
@@ -111,22 +111,22 @@ class StaleIndexTest {
                                         throw e.getCause();
                                     }
                                 });
-        try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-            toDisturb.add(world);
-            world.addSegments(2, EVENTS);
+        try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+            toDisturb.add(fixture);
+            fixture.addSegments(2, EVENTS);
 
             assertThat(expired).containsOnlyKeys(0);
-            assertThat(stale(world)).isEmpty();
-            assertThat(world.index.status().runs()).isOne();
+            assertThat(stale(fixture)).isEmpty();
+            assertThat(fixture.index.status().runs()).isOne();
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void badFileBesideARun_isMadeAgain(boolean isMissing) throws IOException {
-        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
-            world.addSegments(2, 5_000);
-            expire(world, 0);
+    void corruptIndexOfReindexedSegment_isRebuilt(boolean isMissing) throws IOException {
+        try (IndexFixture fixture = IndexFixture.open(disk, model, FAN_OUT)) {
+            fixture.addSegments(2, 5_000);
+            expire(fixture, 0);
             String path = new IndexFileId(IndexFixture.BUCKET, IndexKind.PARTITION, 0, 0).path();
             disk.delete(path);
             if (!isMissing) {
@@ -134,18 +134,18 @@ class StaleIndexTest {
                     file.setSize(100);
                 }
             }
-            world.index.renewRuns();
-            world.settle();
+            fixture.index.renewRuns();
+            fixture.settle();
 
-            assertThat(stale(world)).isEmpty();
-            assertThat(world.index.status().lastError()).isNull();
+            assertThat(stale(fixture)).isEmpty();
+            assertThat(fixture.index.status().lastError()).isNull();
         }
     }
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(ints = {1, 2})
     @SystemTest
-    void crashAtAnyPoint_losesNothing(int seed) throws IOException {
+    void crashAtAnyPointOfReindexing_losesNoEntries(int seed) throws IOException {
         boolean isFinished = false;
         for (int operations = 0; !isFinished; operations++) {
             MemoryDevice memory = new MemoryDevice();
@@ -154,37 +154,37 @@ class StaleIndexTest {
             model = new IndexModel(random, 15);
             expired.clear();
             boolean isDurable = false;
-            try (IndexFixture world = IndexFixture.open(device, model, FAN_OUT)) {
-                world.addSegments(5, EVENTS);
+            try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
+                fixture.addSegments(5, EVENTS);
                 device.faults().crashAfter(operations);
-                expire(world, 0, 2, 4);
+                expire(fixture, 0, 2, 4);
                 isDurable = true;
-                world.index.renewRuns();
-                world.merging.runAll(4);
+                fixture.index.renewRuns();
+                fixture.merging.runAll(4);
                 var _ = device.list("");
                 isFinished = true;
             } catch (IOException _) {
-                // the crash
+                // the simulated crash
             }
 
             MemoryDevice after = memory.crash(random);
-            try (IndexFixture world = IndexFixture.open(after, model, FAN_OUT)) {
-                model.checkLive(world.index);
-                if (!isDurable) expire(world, 0, 2, 4); // as the order is not carried out
-                world.index.renewRuns();
-                world.settle();
+            try (IndexFixture fixture = IndexFixture.open(after, model, FAN_OUT)) {
+                model.checkLive(fixture.index);
+                if (!isDurable) expire(fixture, 0, 2, 4); // the tombstone is still pending
+                fixture.index.renewRuns();
+                fixture.settle();
 
-                assertThat(stale(world)).isEmpty();
-                assertThat(world.index.status().lastError()).isNull();
-                assertThat(world.index.status().rebuilds()).isZero();
+                assertThat(stale(fixture)).isEmpty();
+                assertThat(fixture.index.status().lastError()).isNull();
+                assertThat(fixture.index.status().rebuilds()).isZero();
             }
         }
     }
 
     @Test
-    void check_indexWithoutAHighestVersion_isDamage() throws IOException {
-        try (IndexFixture world = IndexFixture.open(disk, model, FAN_OUT)) {
-            world.addSegments(1, EVENTS);
+    void compareStale_missingLiveEntry_isReported() throws IOException {
+        try (IndexFixture fixture = IndexFixture.open(disk, model, FAN_OUT)) {
+            fixture.addSegments(1, EVENTS);
         }
         var _ = model.expire(0);
         IndexCheck check = new IndexCheck(disk, IndexFixture.BUCKET);

@@ -1,4 +1,4 @@
-/** Tests of the indexes. */
+/** Tests of the indexes, most of which compare lookups with the {@link IndexModel}. */
 @NullMarked
 package io.sierra.storage.index;
 

@@ -9,12 +9,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A small file that is there as a whole or not at all. */
 final class AtomicFileTest {
     private final FaultyDevice device = new FaultyDevice(new MemoryDevice());
 
     @Test
-    void write_takesThePlaceOfWhatWasThere() throws IOException {
+    void write_replacesExistingFile() throws IOException {
         AtomicFile.write(device, "a", new byte[] {1});
         AtomicFile.write(device, "a", new byte[] {2, 3});
 
@@ -24,7 +23,7 @@ final class AtomicFileTest {
 
     @ParameterizedTest
     @EnumSource(names = {"WRITE", "SYNC", "RENAME"})
-    void write_fails_leavesOnlyWhatWasThere(Operation failing) throws IOException {
+    void failedWrite_keepsOldFileAndLeavesNoTemporaryFile(Operation failing) throws IOException {
         AtomicFile.write(device, "a", new byte[] {1});
         device.faults().failOnce(failing, 1);
 

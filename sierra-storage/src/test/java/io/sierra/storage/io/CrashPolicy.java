@@ -2,23 +2,19 @@ package io.sierra.storage.io;
 
 import java.util.random.RandomGenerator;
 
-/** Unsynced changes that survive a power loss. */
+/** Decides which unsynced changes survive a simulated power loss. */
 sealed interface CrashPolicy {
-    /** Decides about one name, or about the cut of a file. */
+    /** Returns true if the next directory change or truncation survives. */
     boolean survives();
 
-    /**
-     * Decides about one sector, of which the disk may hold any of so many contents.
-     *
-     * @return 0 for the oldest, which was synced, to {@code count - 1} for the newest
-     */
+    /** Chooses a sector's surviving version, from 0 (synced) to {@code count - 1} (newest). */
     int version(int count);
 
-    /** Decides about the length of a file. */
+    /** Chooses the surviving length of a file. */
     long size(long synced, long unsynced);
 
-    /** Exactly what was synced. */
-    record Nothing() implements CrashPolicy {
+    /** Loses every unsynced change. */
+    record LoseAll() implements CrashPolicy {
         @Override
         public boolean survives() {
             return false;
@@ -35,8 +31,8 @@ sealed interface CrashPolicy {
         }
     }
 
-    /** Everything, as if just synced. */
-    record Everything() implements CrashPolicy {
+    /** Keeps every unsynced change. */
+    record KeepAll() implements CrashPolicy {
         @Override
         public boolean survives() {
             return true;
@@ -53,8 +49,8 @@ sealed interface CrashPolicy {
         }
     }
 
-    /** Each thing on its own; a file that grew may have any length in between. */
-    record Random(RandomGenerator random) implements CrashPolicy {
+    /** Decides each change at random. A file that grew may keep any intermediate length. */
+    record RandomSubset(RandomGenerator random) implements CrashPolicy {
         @Override
         public boolean survives() {
             return random.nextBoolean();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rules of each {@link Device}. */
+/** The tests that every {@link Device} implementation must pass. */
 abstract class DeviceContract {
     private Device device;
 
@@ -47,7 +47,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void write_leavesWhatLiesBesideIt() throws IOException {
+    void write_preservesAdjacentBytes() throws IOException {
         try (DeviceFile file = device.create("a")) {
             file.write(TestBytes.of("0123456789"), 0);
             file.write(TestBytes.of("xxAByy").position(2).limit(4), 3);
@@ -56,7 +56,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void discard_freesTheNameOfAFileOfAnyLength() throws IOException {
+    void discard_deletesSmallAndLargeFiles() throws IOException {
         for (long length : new long[] {0, 17 << 20}) {
             try (DeviceFile file = device.create("a")) {
                 file.setSize(length);
@@ -105,7 +105,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void openForReading_refusesToWrite() throws IOException {
+    void openForReading_rejectsWrites() throws IOException {
         TestBytes.createFile(device, "a", "hello");
         try (DeviceFile file = device.openForReading("a")) {
             assertThatExceptionOfType(NonWritableChannelException.class)
@@ -117,7 +117,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void closedFile_fails() throws IOException {
+    void closedFile_rejectsOperations() throws IOException {
         DeviceFile file = device.create("a");
         file.close();
         file.close();
@@ -127,7 +127,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void setSize_cutsAndExtendsWithZeros() throws IOException {
+    void setSize_truncatesAndExtendsWithZeros() throws IOException {
         try (DeviceFile file = device.create("a")) {
             file.write(TestBytes.of("hello"), 0);
             file.setSize(2);
@@ -191,7 +191,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void list_namesOfOneDirectory_sorted() throws IOException {
+    void list_returnsSortedNamesOfOneDirectory() throws IOException {
         device.createDirectories("d/e");
         device.create("d/c").close();
         device.create("d/a").close();
@@ -205,7 +205,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void createDirectories_twice_isNoError() throws IOException {
+    void createDirectories_isIdempotent() throws IOException {
         device.createDirectories("d/e");
         device.createDirectories("d/e");
         assertThat(device.list("d")).containsExactly("e");
@@ -218,7 +218,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void rename_replacesTheOtherFile() throws IOException {
+    void rename_replacesExistingTarget() throws IOException {
         device.createDirectories("d");
         TestBytes.createFile(device, "a", "new");
         TestBytes.createFile(device, "d/b", "old");
@@ -233,7 +233,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void delete_fileOrEmptyDirectoryOrNothing() throws IOException {
+    void delete_acceptsFileEmptyDirectoryAndMissingPath() throws IOException {
         device.createDirectories("d");
         device.create("d/a").close();
         assertThatIOException().isThrownBy(() -> device.delete("d"));
@@ -254,7 +254,7 @@ abstract class DeviceContract {
     }
 
     @Test
-    void isInPlace_untilDeletedOrReplaced() throws IOException {
+    void isInPlace_isFalseAfterRenameOrReplacement() throws IOException {
         try (DeviceFile deleted = device.create("a");
                 DeviceFile replaced = device.create("b")) {
             device.rename("a", "c");
@@ -277,7 +277,7 @@ abstract class DeviceContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "/etc/passwd", "..", "a/../../b", "a//b", "a/", "."})
-    void path_thatIsNotBelowTheStore_isRefused(String path) {
+    void pathOutsideStoreDirectory_isRejected(String path) {
         assertThatIllegalArgumentException().isThrownBy(() -> device.open(path));
         assertThatIllegalArgumentException().isThrownBy(() -> device.delete(path));
     }
@@ -288,14 +288,14 @@ abstract class DeviceContract {
     }
 
     @Test
-    void describe_isTheNameOfTheFile() throws IOException {
+    void describe_matchesFileName() throws IOException {
         try (DeviceFile file = device.create("a")) {
             assertThat(file.name()).isEqualTo(device.describe("a")).endsWith("/a");
         }
     }
 
     @Test
-    void lock_taken_namesTheProcess() throws IOException {
+    void lock_alreadyHeld_failsWithHolderPid() throws IOException {
         device.lock();
         assertThatIOException()
                 .isThrownBy(device::lock)

@@ -28,7 +28,7 @@ class DirectoryLockTest {
     @TempDir private Path directory;
 
     @Test
-    void lock_sameDirectoryUnderAnotherName_isTaken() throws IOException {
+    void lock_sameDirectoryViaSymlink_isRejected() throws IOException {
         Path link = directory.resolve("link");
         Files.createSymbolicLink(link, Files.createDirectory(directory.resolve("real")));
         Device first = FileDevice.open(directory.resolve("real"));
@@ -41,7 +41,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void lock_refusedInThisProcess_keepsOthersOut() throws Exception {
+    void rejectedSecondLockInSameProcess_stillExcludesOtherProcesses() throws Exception {
         try (Device first = FileDevice.open(directory);
                 Device second = FileDevice.open(directory)) {
             first.lock();
@@ -53,7 +53,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void lock_namesTheProcessThatHasIt() throws Exception {
+    void lock_heldByOtherProcess_failsWithItsPid() throws Exception {
         Process other = start(directory, "hold");
         try (BufferedReader output = other.inputReader();
                 Device device = FileDevice.open(directory)) {
@@ -66,9 +66,9 @@ class DirectoryLockTest {
         }
     }
 
-    /** Older programs read 20 bytes, and write no more than these. */
+    /** Older releases read and write only the first 20 bytes of the lock file. */
     @Test
-    void lock_textBeginsAsForOlderPrograms() throws IOException {
+    void lockFile_startsWithPidInOldFormat() throws IOException {
         Files.writeString(directory.resolve("LOCK"), "99999999999999999  \n");
         try (Device device = FileDevice.open(directory)) {
             device.lock();
@@ -79,7 +79,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void lock_fullDisk_isTakenNevertheless() throws IOException {
+    void lock_diskFull_succeeds() throws IOException {
         Path full = Path.of("/dev/full");
         assumeThat(full).exists();
         Path link = Files.createSymbolicLink(directory.resolve("LOCK"), full);
@@ -91,7 +91,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void lock_fromAnotherClassLoader_isRefusedAndKeepsOthersOut() throws Exception {
+    void lock_fromAnotherClassLoader_isRejectedAndKeepsLock() throws Exception {
         try (Device device = FileDevice.open(directory);
                 URLClassLoader loader = new URLClassLoader(classPath(), null)) {
             device.lock();
@@ -114,9 +114,9 @@ class DirectoryLockTest {
         return urls.toArray(URL[]::new);
     }
 
-    /** On Linux that ends the system's lock, so the text of the file has to do. */
+    /** Copying the file releases the POSIX lock, so the file's text must exclude others. */
     @Test
-    void lock_copiedByItsOwnProcess_keepsOthersOut() throws Exception {
+    void lockFileCopiedByHolder_stillExcludesOtherProcesses() throws Exception {
         try (Device device = FileDevice.open(directory)) {
             device.lock();
             Path copy = Files.createDirectory(directory.resolve("copy"));
@@ -129,7 +129,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void lockHolder_afterACopy_isStillKnown() throws Exception {
+    void lockHolder_afterHolderReadLockFile_isStillReported() throws Exception {
         Process other = start(directory, "copy");
         try (BufferedReader output = other.inputReader();
                 Device device = FileDevice.open(directory)) {
@@ -140,9 +140,9 @@ class DirectoryLockTest {
         }
     }
 
-    /** Containers often give their only process the same number. */
+    /** Processes in different containers often have the same PID. */
     @Test
-    void requireLock_takenByAnOlderProgramOfTheSameNumber_fails() throws IOException {
+    void requireLock_takenByOlderReleaseWithSamePid_throws() throws IOException {
         try (Device device = FileDevice.open(directory)) {
             device.requireLock();
             device.lock();
@@ -173,7 +173,7 @@ class DirectoryLockTest {
 
     @Test
     @Timeout(60)
-    void processLife_ofAProcessThatIsNotReaped_hasEnded() throws Exception {
+    void processIdentity_ofZombieProcess_isEmpty() throws Exception {
         assumeThat(Path.of("/proc/self/stat")).exists();
         Process parent = new ProcessBuilder("sh", "-c", "sleep 0 & echo $!; exec sleep 60").start();
         try (BufferedReader output = parent.inputReader()) {
@@ -216,8 +216,8 @@ class DirectoryLockTest {
     }
 
     /**
-     * Another process that wants the directory; with {@code hold} it keeps it until killed, and
-     * with {@code copy} it also reads the file of the lock.
+     * A child process that locks the directory. Mode {@code hold} keeps the lock until killed, and
+     * mode {@code copy} also reads the lock file.
      */
     static final class LockHolder {
         private LockHolder() {}

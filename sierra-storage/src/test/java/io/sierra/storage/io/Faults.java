@@ -13,8 +13,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Faults of a {@link FaultyDevice}, and counts of its operations so far. Numbers of operations
- * count from the call on: 1 is the next one. All methods may be called from any thread.
+ * Injects faults into a {@link FaultyDevice}, and counts its operations. An {@code nth} argument is
+ * relative to the call: 1 means the next operation. Thread-safe.
  */
 public final class Faults {
     /** Kinds of operation that can be counted and made to fail. */
@@ -35,7 +35,7 @@ public final class Faults {
         SYNC,
         MAP;
 
-        /** Whether a read-only file system refuses it. */
+        /** Returns true if a read-only file system rejects this operation. */
         boolean changesTheDisk() {
             return switch (this) {
                 case LOCK, CREATE, CREATE_DIRECTORIES, RENAME, DELETE, SET_SIZE, WRITE, SYNC ->
@@ -44,20 +44,19 @@ public final class Faults {
             };
         }
 
-        /** Whether a kill or a loss of power after it may leave another disk than before it. */
-        private boolean isStep() {
+        /** Returns true if this operation can change what a crash leaves on disk. */
+        private boolean affectsCrashState() {
             return changesTheDisk() ? this != LOCK : this == SYNC_DIRECTORY;
         }
     }
 
-    /** An action before an operation; if it fails, so does the operation. */
+    /** A hook that runs before an operation. If it throws, the operation fails. */
     public interface Action {
-        /** Does it. */
         void run() throws IOException;
     }
 
-    /** Fails operations whose number lies between first and last, both included. */
-    private record Failure(Operation operation, String pathPart, long first, long last) {
+    /** Fails the operations of one kind whose ordinal is in an inclusive range. */
+    private record FailureRule(Operation operation, String pathPart, long first, long last) {
         boolean hits(Operation tried, String path, long number) {
             return operation == tried
                     && path.contains(pathPart)
@@ -66,8 +65,8 @@ public final class Faults {
         }
     }
 
-    /** Bytes of a file that the disk cannot read. */
-    private record BadSectors(String path, long start, long end, boolean isPassing) {
+    /** A range of a file that cannot be read, either permanently or transiently. */
+    private record BadSectors(String path, long start, long end, boolean isTransient) {
         boolean overlaps(String read, long readStart, long readEnd) {
             return path.equals(read) && readStart < end && start < readEnd;
         }
@@ -77,7 +76,7 @@ public final class Faults {
 
     private final Map<Operation, Long> counts = new EnumMap<>(Operation.class);
     private final BitSet steps = new BitSet();
-    private final List<Failure> failures = new ArrayList<>();
+    private final List<FailureRule> failures = new ArrayList<>();
     private final List<BadSectors> badSectors = new ArrayList<>();
     private final Map<Operation, Deque<Action>> actions = new EnumMap<>(Operation.class);
     private long readOnlyAfterTotal = Long.MAX_VALUE;
@@ -92,44 +91,41 @@ public final class Faults {
 
     Faults() {}
 
-    /** Lets the {@code nth} operation of a kind fail, and only that. */
+    /** Fails only the {@code nth} operation of a kind. */
     public synchronized void failOnce(Operation operation, long nth) {
         fail(operation, nth, /* times= */ 1);
     }
 
-    /** Lets so many operations of a kind fail from the {@code nth} on. */
+    /** Fails {@code times} consecutive operations of a kind, starting with the {@code nth}. */
     public synchronized void fail(Operation operation, long nth, int times) {
         long first = count(operation) + nth;
-        failures.add(new Failure(operation, "", first, first + times - 1));
+        failures.add(new FailureRule(operation, "", first, first + times - 1));
     }
 
-    /** Lets the {@code nth} operation of a kind fail, and all after it. */
+    /** Fails the {@code nth} operation of a kind, and all later ones. */
     public synchronized void failFrom(Operation operation, long nth) {
-        failures.add(new Failure(operation, "", count(operation) + nth, Long.MAX_VALUE));
+        failures.add(new FailureRule(operation, "", count(operation) + nth, Long.MAX_VALUE));
     }
 
-    /** Lets a kind of operation fail from now on where the path contains {@code pathPart}. */
+    /** Fails all operations of a kind whose path contains {@code pathPart}. */
     public synchronized void failAt(Operation operation, String pathPart) {
-        failures.add(new Failure(operation, pathPart, 0, Long.MAX_VALUE));
+        failures.add(new FailureRule(operation, pathPart, 0, Long.MAX_VALUE));
     }
 
-    /** Lets the {@code nth} write stop after so many bytes. */
+    /** Makes the {@code nth} write fail after writing only {@code bytes} bytes. */
     public synchronized void shortenWrite(long nth, int bytes) {
         shortWrite = count(Operation.WRITE) + nth;
         shortWriteBytes = bytes;
     }
 
-    /**
-     * Lets the disk be full after so many more bytes were written to any file. Another call makes
-     * room, or takes it away.
-     */
+    /** Makes the disk full after this many more bytes are written. Replaces any earlier limit. */
     public synchronized void setUsableBytes(long bytes) {
         budgetBytes = bytes;
     }
 
     /**
-     * Lets reads of mappings fail where the path contains {@code pathPart}, as reads of holes do on
-     * a full file system in memory. Only reads of the file work then.
+     * Makes mappings unreadable if their path contains {@code pathPart}, like sparse files on a
+     * full tmpfs. Ordinary reads still work.
      */
     public synchronized void makeMappingsUnreadable(String pathPart) {
         unreadableMappings = pathPart;
@@ -139,10 +135,7 @@ public final class Faults {
         return !path.contains(unreadableMappings);
     }
 
-    /**
-     * Lets files that are opened uncached from now on take whole blocks only, as some file systems
-     * do.
-     */
+    /** Sets the alignment that files opened for direct I/O require from now on. */
     public synchronized void setBlockBytes(int bytes) {
         blockBytes = bytes;
     }
@@ -151,18 +144,18 @@ public final class Faults {
         return blockBytes;
     }
 
-    /** Lets reads of a file fail that touch any of these bytes, exclusive of {@code end}. */
+    /** Fails every read that overlaps the range [start, end) of a file. */
     public synchronized void makeUnreadable(String path, long start, long end) {
-        badSectors.add(new BadSectors(path, start, end, /* isPassing= */ false));
+        badSectors.add(new BadSectors(path, start, end, /* isTransient= */ false));
     }
 
-    /** The same, until a reader has waited for errors to end. */
+    /** Like {@link #makeUnreadable}, until a reader calls {@link DeviceFile#awaitEndOfErrors}. */
     public synchronized void makeUnreadableForAWhile(String path, long start, long end) {
-        badSectors.add(new BadSectors(path, start, end, /* isPassing= */ true));
+        badSectors.add(new BadSectors(path, start, end, /* isTransient= */ true));
     }
 
-    synchronized void endPassingErrors() {
-        badSectors.removeIf(BadSectors::isPassing);
+    synchronized void endTransientErrors() {
+        badSectors.removeIf(BadSectors::isTransient);
     }
 
     synchronized void requireReadable(DeviceFile file, String path, long start, int lengthBytes)
@@ -177,48 +170,43 @@ public final class Faults {
         }
     }
 
-    /** Lets everything fail after {@code operations} more of any kind: 0 is at once. */
+    /** Simulates a crash: everything fails after this many more operations, or at once for 0. */
     public synchronized void crashAfter(long operations) {
         crashAfterTotal = total + operations;
     }
 
     /**
-     * Values for {@link #crashAfter} that lead to different disks, if another device does the same
-     * as this one so far: just before each operation that was no mere look, and after the last.
+     * Returns the {@link #crashAfter} values that leave distinct disk states when the operations so
+     * far are repeated: one before each modifying operation, and one after the last operation.
      */
     public synchronized int[] crashPoints() {
         return IntStream.concat(steps.stream(), IntStream.of(Math.toIntExact(total))).toArray();
     }
 
-    /** Lets the next operation of a kind wait until it is released. */
+    /** Blocks the next operation of a kind until the returned pause is released. */
     public Pause pauseNext(Operation operation) {
         Pause pause = new Pause();
         runBefore(operation, /* times= */ 1, pause::await);
         return pause;
     }
 
-    /**
-     * Runs something before each of the next {@code times} operations of a kind, in their thread.
-     */
+    /** Runs an action synchronously before the next {@code times} operations of a kind. */
     public synchronized void runBefore(Operation operation, int times, Action action) {
         actions.computeIfAbsent(operation, _ -> new ArrayDeque<>())
                 .addAll(Collections.nCopies(times, action));
     }
 
-    /**
-     * Refuses everything that would change the disk, as a file system does after an error, once
-     * {@code operations} more of any kind are done: 0 is at once.
-     */
+    /** Turns the file system read-only after this many more operations, or at once for 0. */
     public synchronized void setReadOnlyAfter(long operations) {
         readOnlyAfterTotal = total + operations;
     }
 
-    /** Operations that these faults have made to fail so far; a crash does not count. */
+    /** Returns the number of operations that injected faults have failed, excluding a crash. */
     public synchronized long hits() {
         return hits;
     }
 
-    /** Forgets all faults that were asked for; a crash, pauses and actions stay. */
+    /** Clears all injected faults, except for a crash, pauses and actions. */
     public synchronized void heal() {
         failures.clear();
         badSectors.clear();
@@ -228,22 +216,22 @@ public final class Faults {
         unreadableMappings = NOWHERE;
     }
 
-    /** Operations of a kind so far, failed ones included. */
+    /** Returns the number of operations of a kind so far, including failed ones. */
     public synchronized long count(Operation operation) {
         return counts.getOrDefault(operation, 0L);
     }
 
-    /** Operations of all kinds so far, failed ones included. */
+    /** Returns the total number of operations so far, including failed ones. */
     public synchronized long count() {
         return total;
     }
 
-    /** Bytes that fit on the disk, as far as the faults limit it. */
+    /** Returns the number of bytes that can be written before the simulated disk is full. */
     synchronized long usableBytes() {
         return budgetBytes;
     }
 
-    /** Counts an operation on {@code path}, and fails it if it is its turn. */
+    /** Counts an operation, throws if a fault applies to it, and runs its pending action. */
     void before(Operation operation, String path) throws IOException {
         Action action = count(operation, path);
         if (action != null) action.run();
@@ -252,7 +240,7 @@ public final class Faults {
     private synchronized @Nullable Action count(Operation operation, String path)
             throws IOException {
         requireRunning();
-        if (operation.isStep()) {
+        if (operation.affectsCrashState()) {
             steps.set(Math.toIntExact(total));
         }
         total++;
@@ -261,7 +249,7 @@ public final class Faults {
             hits++;
             throw new IOException(path + ": Read-only file system");
         }
-        for (Failure failure : failures) {
+        for (FailureRule failure : failures) {
             if (failure.hits(operation, path, number)) {
                 hits++;
                 throw new IOException(path + ": " + operation + " fails as told");
@@ -271,7 +259,7 @@ public final class Faults {
         return waiting == null ? null : waiting.poll();
     }
 
-    /** Bytes that the current write may write before it must fail; all of them if it need not. */
+    /** Returns how many of its bytes the current write may write before it must fail. */
     synchronized int allowedBytes(int bytes) {
         boolean isShort = count(Operation.WRITE) == shortWrite;
         int wanted = isShort ? Math.min(bytes, shortWriteBytes) : bytes;
@@ -281,7 +269,6 @@ public final class Faults {
         return allowed;
     }
 
-    /** Whether the disk takes no changes at the moment. */
     synchronized boolean isReadOnly() {
         return total > readOnlyAfterTotal;
     }

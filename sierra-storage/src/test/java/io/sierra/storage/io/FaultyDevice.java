@@ -6,12 +6,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** Any device, with the {@link Faults} that a test asks for. */
+/** A device wrapper that injects the {@link Faults} that a test requests. */
 public final class FaultyDevice implements Device {
     private final Device device;
     private final Faults faults;
 
-    /** Wraps a device, faultless at first. */
     public FaultyDevice(Device device) {
         this(device, new Faults());
     }
@@ -21,12 +20,11 @@ public final class FaultyDevice implements Device {
         this.device = device;
     }
 
-    /** Faults to come, and the counts of operations. */
     public Faults faults() {
         return faults;
     }
 
-    /** Flips the bits of {@code mask} in one byte of a file, past all faults and counts. */
+    /** Flips the bits of {@code mask} in one byte of a file, bypassing faults and counters. */
     public void flipBits(String path, long fileOffset, int mask) throws IOException {
         if (device instanceof MemoryDevice memory) {
             memory.flipBits(path, fileOffset, mask);
@@ -125,7 +123,7 @@ public final class FaultyDevice implements Device {
         device.createLink(path, target);
     }
 
-    /** With the same faults: one process works on both. */
+    /** Shares this device's faults, because one simulated process uses both devices. */
     @Override
     public Device outside(String directory) throws IOException {
         faults.requireRunning();

@@ -20,7 +20,7 @@ class FaultyDeviceTest extends DeviceContract {
     }
 
     @Test
-    void failOnce_hitsTheNthOnly() throws IOException {
+    void failOnce_failsOnlyTheNthOperation() throws IOException {
         DeviceFile file = device.create("a");
         faults.failOnce(Operation.SYNC, 2);
         file.sync();
@@ -31,7 +31,7 @@ class FaultyDeviceTest extends DeviceContract {
     }
 
     @Test
-    void failFrom_hitsAllUntilHealed() throws IOException {
+    void failFrom_failsAllOperationsUntilHealed() throws IOException {
         device.create("a");
         faults.failFrom(Operation.CREATE, 2);
         device.create("b");
@@ -42,7 +42,7 @@ class FaultyDeviceTest extends DeviceContract {
     }
 
     @Test
-    void failAt_hitsOnePath() throws IOException {
+    void failAt_failsOnlyMatchingPaths() throws IOException {
         faults.failAt(Operation.RENAME, "index");
         device.create("a");
         assertThatIOException().isThrownBy(() -> device.rename("a", "index.eidx"));
@@ -61,7 +61,7 @@ class FaultyDeviceTest extends DeviceContract {
     }
 
     @Test
-    void setUsableBytes_fillsTheDiskAndMakesRoomAgain() throws IOException {
+    void setUsableBytes_simulatesFullDiskAndFreedSpace() throws IOException {
         DeviceFile file = device.create("a");
         faults.setUsableBytes(4);
         file.write(TestBytes.of("123"), 0);
@@ -87,7 +87,7 @@ class FaultyDeviceTest extends DeviceContract {
     }
 
     @Test
-    void pauseNext_holdsOneSyncWhileWritesGoOn() throws Exception {
+    void pauseNext_blocksOneSyncWhileWritesContinue() throws Exception {
         DeviceFile file = device.create("a");
         try (ExecutorService thread = Executors.newSingleThreadExecutor();
                 Pause pause = faults.pauseNext(Operation.SYNC)) {
@@ -106,7 +106,7 @@ class FaultyDeviceTest extends DeviceContract {
     }
 
     @Test
-    void setReadOnlyAfter_refusesChangesAndServesReads() throws IOException {
+    void setReadOnlyAfter_rejectsChangesAndServesReads() throws IOException {
         TestBytes.createFile(device, "a", "abc");
         DeviceFile file = device.open("a");
         faults.setReadOnlyAfter(1);

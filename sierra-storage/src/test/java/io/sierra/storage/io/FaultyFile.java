@@ -35,7 +35,7 @@ final class FaultyFile implements DeviceFile {
         return blockBytes;
     }
 
-    /** Mimics the JDK. */
+    /** Enforces the alignment that the JDK requires for direct I/O. */
     private void requireWholeBlocks(ByteBuffer buffer, long fileOffset) throws IOException {
         if (blockBytes > 1
                 && (fileOffset % blockBytes != 0
@@ -86,7 +86,7 @@ final class FaultyFile implements DeviceFile {
 
     @Override
     public void awaitEndOfErrors() {
-        faults.endPassingErrors();
+        faults.endTransientErrors();
     }
 
     @Override
@@ -94,7 +94,7 @@ final class FaultyFile implements DeviceFile {
         try {
             faults.before(Operation.SYNC, path);
         } catch (IOException e) {
-            boolean isLost = faults.isRunning() && !faults.isReadOnly(); // otherwise written later
+            boolean isLost = faults.isRunning() && !faults.isReadOnly(); // else flushed later
             if (isLost && file instanceof MemoryFile memory) memory.failSync();
             throw e;
         }
@@ -125,7 +125,7 @@ final class FaultyFile implements DeviceFile {
         return mapped.scope().isAlive() ? file.piecesIn(mapped) : null;
     }
 
-    /** A closed segment: every access throws. */
+    /** Returns a closed memory segment, so that every access throws. */
     private static MemorySegment unreadable(long lengthBytes) {
         try (Arena closed = Arena.ofShared()) {
             return closed.allocate(lengthBytes);

@@ -28,7 +28,7 @@ class FileDeviceTest extends DeviceContract {
     }
 
     @Test
-    void uncachedFiles_takeTheBlocksOfTheFileSystem() throws IOException {
+    void directIo_usesFileSystemBlockSize() throws IOException {
         try (Device device = FileDevice.open(directory, _ -> Device.MAX_BLOCK_BYTES)) {
             device.createUncached("a").close();
             try (DeviceFile file = device.openUncachedForReading("a")) {
@@ -38,9 +38,9 @@ class FileDeviceTest extends DeviceContract {
         }
     }
 
-    /** ZFS and network file systems have such blocks. */
+    /** ZFS and network file systems report such large blocks. */
     @Test
-    void uncachedFiles_ifBlocksAreVeryLarge_goThroughTheCache() throws IOException {
+    void directIo_hugeBlockSize_fallsBackToBufferedIo() throws IOException {
         try (Device device = FileDevice.open(directory, _ -> 2 * Device.MAX_BLOCK_BYTES)) {
             try (DeviceFile file = device.createUncached("a")) {
                 assertThat(file.blockBytes()).isEqualTo(1);
@@ -53,9 +53,9 @@ class FileDeviceTest extends DeviceContract {
         }
     }
 
-    /** A FUSE mount may say so. */
+    /** A FUSE mount may report a block size of 0. */
     @Test
-    void uncachedFiles_ifBlocksHaveNoSize_goThroughTheCache() throws IOException {
+    void directIo_zeroBlockSize_fallsBackToBufferedIo() throws IOException {
         Files.writeString(directory.resolve("a"), "hello");
         try (Device device = FileDevice.open(directory, _ -> 0);
                 DeviceFile file = device.openUncachedForReading("a")) {
@@ -64,9 +64,9 @@ class FileDeviceTest extends DeviceContract {
         }
     }
 
-    /** A failed look-up of a segment must not mean that it never existed. */
+    /** An I/O error must not be mistaken for a segment that does not exist. */
     @Test
-    void exists_ifTheDiskDoesNotSay_fails() throws IOException {
+    void exists_onIoError_throws() throws IOException {
         Path loop = directory.resolve("loop");
         Files.createSymbolicLink(loop, loop);
         try (Device device = FileDevice.open(directory)) {
@@ -75,10 +75,10 @@ class FileDeviceTest extends DeviceContract {
     }
 
     @Test
-    void usableBytes_ifTheDiskDoesNotSay_isNotTakenForFull() throws IOException {
-        Path gone = directory.resolve("gone");
-        try (Device device = FileDevice.open(gone)) {
-            Files.delete(gone);
+    void usableBytes_unknownFreeSpace_throwsInsteadOfReportingZero() throws IOException {
+        Path deleted = directory.resolve("gone");
+        try (Device device = FileDevice.open(deleted)) {
+            Files.delete(deleted);
             assertThatIOException().isThrownBy(device::usableBytes);
         }
     }

@@ -25,7 +25,7 @@ final class FileWindowTest {
     }
 
     @Test
-    void whatCannotBeRead_isToldAndIsNeitherZeroNorWhatWasWritten() throws IOException {
+    void unreadableBlock_isReportedAndFilledWithNonZeroMarker() throws IOException {
         device.faults().makeUnreadable(PATH, BLOCK, BLOCK + 1);
         try (FileWindow window = new FileWindow(device.openForReading(PATH))) {
             assertThat(window.cover(0, 4 * BLOCK)).isTrue();
@@ -38,7 +38,7 @@ final class FileWindowTest {
     }
 
     @Test
-    void fileThatIsReadInLargeBlocks_isReadInThese() throws IOException {
+    void directIoFile_isReadAtItsBlockSize() throws IOException {
         int large = 2 * BLOCK;
         device.faults().setBlockBytes(large);
         device.faults().makeUnreadable(PATH, BLOCK, BLOCK + 1);
@@ -53,9 +53,9 @@ final class FileWindowTest {
         }
     }
 
-    /** Findings of such reads may take partitions out of service until somebody acts. */
+    /** A transient error must not count as corruption, which would take partitions offline. */
     @Test
-    void errorsThatPass_areNone() throws IOException {
+    void transientReadError_isRetriedAndNotReported() throws IOException {
         device.faults().makeUnreadableForAWhile(PATH, BLOCK, 3 * BLOCK);
         try (FileWindow window = new FileWindow(device.openForReading(PATH))) {
             assertThat(window.cover(0, 4 * BLOCK)).isTrue();

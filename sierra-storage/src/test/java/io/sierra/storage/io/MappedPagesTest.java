@@ -18,9 +18,9 @@ final class MappedPagesTest {
 
     @TempDir Path directory;
 
-    /** A checksum that meets an unreadable page ends the process. */
+    /** Checksumming an unreadable page would crash the JVM, so no page may be missed. */
     @Test
-    void requireReadable_ofAPartThatBeginsWithinAPage_looksAtItsLastPageToo() throws IOException {
+    void requireReadable_unalignedSlice_checksItsLastPage() throws IOException {
         try (FileChannel file =
                         FileChannel.open(
                                 directory.resolve("data.evts"),

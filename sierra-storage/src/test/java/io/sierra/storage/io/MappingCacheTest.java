@@ -39,7 +39,8 @@ class MappingCacheTest {
 
     @BeforeEach
     void createFiles() throws IOException {
-        for (String name : List.of("a", "b", "c")) TestBytes.createFile(device, name, "file " + name);
+        for (String name : List.of("a", "b", "c"))
+            TestBytes.createFile(device, name, "file " + name);
     }
 
     @Test
@@ -83,7 +84,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void tryRetain_afterTheLastRelease_isRefused() {
+    void tryRetain_afterLastRelease_returnsFalse() {
         FileMapping mapping = new FileMapping("a");
         assertThat(mapping.release()).isFalse();
         assertThat(mapping.tryRetain()).isTrue();
@@ -94,7 +95,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void close_twice_givesBackOnce() throws IOException {
+    void leaseClosedTwice_releasesOnlyOnce() throws IOException {
         Lease first = cache.acquire("a");
         try (Lease second = cache.acquire("a")) {
             first.close();
@@ -106,7 +107,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void invalidate_idle_unmapsAtOnceAndMapsAnew() throws IOException {
+    void invalidate_idleMapping_unmapsImmediatelyAndRemaps() throws IOException {
         MemorySegment old = use("a");
         device.delete("a");
         TestBytes.createFile(device, "a", "longer file a");
@@ -146,7 +147,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void mappedFile_invalidatedWhileLeased_isMappedAnew() throws IOException {
+    void mappedFile_invalidatedWhileLeased_isRemapped() throws IOException {
         MappingCache.MappedFile file = cache.file("a");
         try (Lease old = file.acquire()) {
             cache.invalidate("a");
@@ -159,7 +160,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void mappedFile_evicted_isMappedAnew() throws IOException {
+    void mappedFile_evicted_isRemapped() throws IOException {
         MappingCache.MappedFile file = cache.file("a");
         MemorySegment old;
         try (Lease lease = file.acquire()) {
@@ -174,7 +175,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void mappedFile_ofAClosedCache_isRefused() throws IOException {
+    void mappedFile_acquireAfterCacheClosed_throws() throws IOException {
         MappingCache.MappedFile file = cache.file("a");
         try (Lease _ = file.acquire()) {
             cache.close();
@@ -183,7 +184,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void acquire_failsToMap_leavesNothingBehind() throws IOException {
+    void acquire_mappingFails_leavesNoCacheEntry() throws IOException {
         device.faults().failOnce(Operation.MAP, 1);
         assertThatIOException().isThrownBy(() -> cache.acquire("a"));
         assertThatIOException().isThrownBy(() -> cache.acquire("missing"));
@@ -192,7 +193,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void acquire_whileAnotherThreadRunsOutOfStackWithThatFile_mapsIt() throws Exception {
+    void acquire_concurrentLoaderThrowsError_stillMapsFile() throws Exception {
         FutureTask<String> bystander =
                 new FutureTask<>(() -> {
                     try (Lease lease = cache.acquire("a")) {
@@ -216,7 +217,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void close_unmapsIdleAtOnceAndLeasedLater() throws IOException {
+    void close_unmapsIdleMappingsNowAndLeasedOnesOnRelease() throws IOException {
         MemorySegment idle = use("a");
         Lease lease = cache.acquire("b");
         MemorySegment leased = lease.segment();
@@ -251,10 +252,9 @@ class MappingCacheTest {
         }
     }
 
-    /** A segment grows while others read it. */
+    /** Simulates a segment that grows while other readers cause evictions. */
     @Test
-    void mappedFile_thatGrewAndWasInvalidated_isMappedAsItIsNow(@TempDir Path directory)
-            throws Exception {
+    void mappedFile_invalidatedAfterGrowth_mapsNewLength(@TempDir Path directory) throws Exception {
         try (FileDevice files = FileDevice.open(directory);
                 ExecutorService threads = Executors.newFixedThreadPool(2);
                 MappingCache small = new MappingCache(files, 1)) {

@@ -11,77 +11,72 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory that loses what was not synced.
+ * An in-memory disk that simulates the loss of unsynced data.
  *
- * <p>{@link #crash} gives the disk as the next start finds it: all synced data and a random part of
- * the rest. Each sector of 512 bytes, each length of a file and each name is decided about on its
- * own. A sector that was written several times may be as after any of these writes. A rename is
- * lost or kept as a whole. The crashed device, its files and what still hangs in them fail from
- * then on; its maps stay readable.
+ * <p>{@link #crash} returns the disk as the next startup finds it: all synced data and a random
+ * subset of the rest. Each 512-byte sector, file length and directory entry survives independently.
+ * A sector that was written repeatedly may hold any of its versions, and a rename is atomic. The
+ * crashed device and its files then fail all operations, but their mappings stay readable. It
+ * shares its synced data with its successor, and must not be crashed again.
  *
- * <p>A crashed disk shares its synced data with its successor and must not be crashed again.
- *
- * <p>{@link #close} only releases the lock, so a test can open a store on the same device again.
- * Files take their full size in memory, holes included.
+ * <p>{@link #close} only releases the lock, so a test can reopen a store on the same device. Files
+ * take their full size in memory, even if they are sparse.
  */
 public final class MemoryDevice implements Device {
     private final MemoryDirectoryTree names;
 
-    /** Other disks by the names of their directories; a crash or a copy has none. */
+    /** Mounted disks, by mount point. A crashed or copied device has none. */
     private final Map<String, Device> mounts = new ConcurrentHashMap<>();
 
     private String identity = "original";
     private boolean locked;
     private volatile boolean crashed;
 
-    /** An empty disk. */
     public MemoryDevice() {
         this(new MemoryDirectoryTree(MemoryDiskSpace.unlimited()));
     }
 
-    /**
-     * An empty disk with a file system that copies on write: overwriting a file's data takes as
-     * much room again until the next sync.
-     */
+    /** Creates a copy-on-write disk, where an overwrite needs extra space until the next sync. */
     public static MemoryDevice copyingOnWrite() {
-        return new MemoryDevice(new MemoryDirectoryTree(MemoryDiskSpace.unlimited(/* copiesOnWrite= */ true)));
+        return new MemoryDevice(
+                new MemoryDirectoryTree(MemoryDiskSpace.unlimited(/* copiesOnWrite= */ true)));
     }
 
     private MemoryDevice(MemoryDirectoryTree names) {
         this.names = names;
     }
 
-    /** Ends this device and returns it as it looks after a power loss. */
+    /** Simulates a power loss, and returns the disk that survives it. */
     public MemoryDevice crash(RandomGenerator random) {
-        return crash(new CrashPolicy.Random(random));
+        return crash(new CrashPolicy.RandomSubset(random));
     }
 
-    /** Like {@link #crash}, without any unsynced data. */
+    /** Like {@link #crash}, but loses all unsynced data. */
     public MemoryDevice crashLosingAllUnsynced() {
-        return crash(new CrashPolicy.Nothing());
+        return crash(new CrashPolicy.LoseAll());
     }
 
-    /** Like {@link #crash}, with everything still there: the end of a process, not of the power. */
+    /** Like {@link #crash}, but keeps all unsynced data, as when only the process dies. */
     public MemoryDevice crashKeepingAllUnsynced() {
-        return crash(new CrashPolicy.Everything());
+        return crash(new CrashPolicy.KeepAll());
     }
 
-    private synchronized MemoryDevice crash(CrashPolicy survival) {
+    private synchronized MemoryDevice crash(CrashPolicy policy) {
         crashed = true;
-        return new MemoryDevice(names.crash(survival));
+        return new MemoryDevice(names.crash(policy));
     }
 
-    /** Lets another disk be the directory {@link #outside} with this name; null takes it away. */
+    /** Mounts a disk at a directory for {@link #outside}; a null disk unmounts it. */
     public void mount(String directory, @Nullable Device disk) {
         mounts.compute(directory, (_, _) -> disk);
     }
 
-    /** Another disk with the same files, everything on it synced. */
+    /** Returns an independent copy of this disk, with everything synced. */
     public synchronized MemoryDevice copy() {
         return new MemoryDevice(names.copy());
     }
 
-    /** A copy as {@code cp -a} makes it on another machine. A crash makes it the original. */
+    /** Returns a copy with a new identity, like {@code cp -a}. A crash resets the identity. */
     public MemoryDevice copyOfFiles() {
         MemoryDevice copy = copy();
         copy.identity = "copy of " + identity;
@@ -94,18 +89,17 @@ public final class MemoryDevice implements Device {
     }
 
     /**
-     * Leaves so much room from now on, as if others had taken or given back the rest. Only writes
-     * to holes take room; new names need some too. A crash ends the shortage.
+     * Sets the free space, as if other programs had used or freed the rest. Only new blocks and new
+     * directory entries need space. A crash removes the limit.
      */
     public synchronized void setUsableBytes(long bytes) {
-        names.room().setUsableBytes(bytes);
+        names.space().setUsableBytes(bytes);
     }
 
     /**
-     * Flips the bits of {@code mask} in one byte, as a rotting disk does.
+     * Flips the bits of {@code mask} in one byte, to simulate bit rot.
      *
-     * @return false if the byte is a zero left out of a {@link PackedFile}. Bits of its head are
-     *     flipped then, of which there is a copy.
+     * @return false if a {@link PackedFile} omits the byte; its redundant head is corrupted instead
      */
     public synchronized boolean flipBits(String path, long fileOffset, int mask)
             throws IOException {
@@ -123,8 +117,8 @@ public final class MemoryDevice implements Device {
         return isHere;
     }
 
-    /** Whether a file has this name, which is that of {@link #describe}, and these bytes. */
-    synchronized boolean leadsTo(String name, MemoryFileImage image) {
+    /** Returns true if a name, as returned by {@link #describe}, still refers to this file. */
+    synchronized boolean refersTo(String name, MemoryFileImage image) {
         return names.get(name.substring(describe("").length())) instanceof RegularFile file
                 && file.image == image;
     }
@@ -239,12 +233,12 @@ public final class MemoryDevice implements Device {
     @Override
     public long usableBytes() throws IOException {
         requirePower();
-        return names.room().usableBytes();
+        return names.space().usableBytes();
     }
 
     @Override
     public boolean overwritesInPlace() {
-        return !names.room().copiesOnWrite();
+        return !names.space().copiesOnWrite();
     }
 
     @Override

@@ -21,14 +21,14 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void crash_keepsWhatWasSynced() throws IOException {
+    void crash_keepsSyncedData() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::synced)) {
             assertThat(TestBytes.readFile(after, "a")).isEqualTo("old");
         }
     }
 
     @Test
-    void crash_decidesAboutEachUnsyncedSector() throws IOException {
+    void crash_keepsOrLosesEachUnsyncedSectorIndependently() throws IOException {
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::overwrittenSectors)) {
             String text = TestBytes.readFile(after, "a");
@@ -42,9 +42,9 @@ class MemoryDeviceTest extends DeviceContract {
                 .containsExactlyInAnyOrder("ooo", "oon", "ono", "onn", "noo", "non", "nno", "nnn");
     }
 
-    /** The system may have written it back in between. */
+    /** The OS may have written the sector back between the two writes. */
     @Test
-    void crash_sectorWrittenTwice_holdsAnyOfItsContents() throws IOException {
+    void crash_sectorWrittenTwice_holdsAnyOfItsVersions() throws IOException {
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::overwrittenTwice)) {
             String text = TestBytes.readFile(after, "a");
@@ -56,7 +56,7 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void crash_unsyncedGrowth_hasAnyLengthInBetween() throws IOException {
+    void crash_unsyncedGrowth_leavesAnyIntermediateLength() throws IOException {
         Set<Integer> lengths = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::grown)) {
             String text = TestBytes.readFile(after, "a");
@@ -67,30 +67,30 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void crash_unsyncedCut_isWhollyDoneOrNot() throws IOException {
+    void crash_unsyncedTruncation_isAtomic() throws IOException {
         String old = "o".repeat(2000);
         Set<String> seen = new HashSet<>();
-        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::cut)) {
+        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncated)) {
             seen.add(TestBytes.readFile(after, "a"));
         }
         assertThat(seen).containsExactlyInAnyOrder(old, old.substring(0, 700));
     }
 
     @Test
-    void crash_cutAndRewritten_showsNoOldBytesBehindTheCutIfItSurvived() throws IOException {
-        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::cutAndRewritten)) {
+    void crash_survivingTruncation_exposesNoTruncatedBytes() throws IOException {
+        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncatedAndRewritten)) {
             String text = TestBytes.readFile(after, "a");
             if (text.length() == 2000 && text.substring(700).equals("o".repeat(1300))) continue;
             assertThat(text).matches("o{700}[n\0]*");
         }
     }
 
-    /** The cut removed earlier writes; writes beyond it came later. */
+    /** Past the truncation point, data from before and after the truncation must never mix. */
     @Test
-    void crash_writtenBeforeAndAfterACut_showsNeverBothBehindIt() throws IOException {
+    void crash_writesBeforeAndAfterTruncation_areNeverMixed() throws IOException {
         Set<Character> kept = new HashSet<>();
         Set<Character> lost = new HashSet<>();
-        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::writtenCutAndRewritten)) {
+        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::writtenTruncatedAndRewritten)) {
             String text = TestBytes.readFile(after, "a");
             if (text.matches("[om]{2048}")) {
                 lost.add(text.charAt(1024));
@@ -104,14 +104,15 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void crash_cutAndSynced_isOver() throws IOException {
-        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::cutSyncedAndRewritten)) {
-            assertThat(TestBytes.readFile(after, "a")).isEqualTo("o".repeat(700) + "n".repeat(1300));
+    void crash_syncedTruncationAndRewrite_areDurable() throws IOException {
+        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncatedSyncedAndRewritten)) {
+            assertThat(TestBytes.readFile(after, "a"))
+                    .isEqualTo("o".repeat(700) + "n".repeat(1300));
         }
     }
 
     @Test
-    void crash_unsyncedName_mayBeLost() throws IOException {
+    void crash_unsyncedDirectoryEntry_mayBeLost() throws IOException {
         Set<Boolean> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::unsyncedName)) {
             seen.add(after.exists("b"));
@@ -145,7 +146,7 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void crash_unsyncedDelete_mayComeBack() throws IOException {
+    void crash_unsyncedDelete_mayBeUndone() throws IOException {
         MemoryDevice device = synced();
         device.delete("a");
         assertThat(device.crashLosingAllUnsynced().exists("a")).isTrue();
@@ -157,7 +158,7 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void crash_losingOrKeepingAll_isExact() throws IOException {
+    void crash_losingOrKeepingAllUnsynced_isDeterministic() throws IOException {
         assertThat(TestBytes.readFile(grown().crashLosingAllUnsynced(), "a")).isEqualTo("old");
         assertThat(TestBytes.readFile(grown().crashKeepingAllUnsynced(), "a"))
                 .isEqualTo("old" + "n".repeat(1997));
@@ -165,8 +166,8 @@ class MemoryDeviceTest extends DeviceContract {
                 .isEqualTo("o".repeat(1024));
         assertThat(TestBytes.readFile(overwrittenTwice().crashKeepingAllUnsynced(), "a"))
                 .isEqualTo("n".repeat(1024));
-        assertThat(cut().crashLosingAllUnsynced().openForReading("a").size()).isEqualTo(2000);
-        assertThat(cut().crashKeepingAllUnsynced().openForReading("a").size()).isEqualTo(700);
+        assertThat(truncated().crashLosingAllUnsynced().openForReading("a").size()).isEqualTo(2000);
+        assertThat(truncated().crashKeepingAllUnsynced().openForReading("a").size()).isEqualTo(700);
     }
 
     @Test
@@ -176,14 +177,14 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void crash_sameSeed_sameDisk() throws IOException {
+    void crash_sameSeed_givesSameDisk() throws IOException {
         String once = TestBytes.readFile(overwrittenSectors().crash(random(7)), "a");
         String again = TestBytes.readFile(overwrittenSectors().crash(random(7)), "a");
         assertThat(again).isEqualTo(once);
     }
 
     @Test
-    void crash_oldDeviceAndItsFilesFail_mapsStay() throws IOException {
+    void crash_failsOldDeviceAndFilesButKeepsMappingsReadable() throws IOException {
         MemoryDevice device = synced();
         DeviceFile file = device.open("a");
         try (Arena arena = Arena.ofShared()) {
@@ -199,16 +200,16 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void flipBits_isSeenAndSurvives() throws IOException {
+    void flipBits_isVisibleAndSurvivesCrash() throws IOException {
         MemoryDevice device = synced();
         device.flipBits("a", 1, 1);
         assertThat(TestBytes.readFile(device, "a")).isEqualTo("omd");
         assertThat(TestBytes.readFile(device.crashLosingAllUnsynced(), "a")).isEqualTo("omd");
     }
 
-    /** On ext4 and XFS the pages count as written, and no later sync writes them. */
+    /** After a failed sync, ext4 and XFS mark the pages clean, so no later sync writes them. */
     @Test
-    void failedSync_isNotMadeGoodByTheNextOne() throws IOException {
+    void failedSync_laterSyncDoesNotPersistItsData() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(1024));
         FaultyDevice faulty = new FaultyDevice(device);
         DeviceFile file = faulty.open("a");
@@ -223,7 +224,7 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void failedSync_leavesAnyContentSinceTheLastGoodOne() throws IOException {
+    void failedSync_leavesAnyVersionSinceLastSuccessfulSync() throws IOException {
         Set<Character> forgotten = new HashSet<>();
         for (MemoryDevice after :
                 allCrashesOf(MemoryDeviceTest::halfWrittenAgainAfterAFailedSync)) {
@@ -234,17 +235,16 @@ class MemoryDeviceTest extends DeviceContract {
         assertThat(forgotten).containsExactlyInAnyOrder('o', 'm', 'n');
     }
 
-    /** A synced cut is not undone because a sector was not synced. */
+    /** A synced truncation stays in effect even if syncing one of its sectors failed. */
     @Test
-    void failedSync_ofACutFile_bringsNothingBackThatIsBehindTheCut() throws IOException {
-        for (MemoryDevice after :
-                allCrashesOf(MemoryDeviceTest::cutWithAFailedSyncGrownAndCutAgain)) {
+    void failedSync_ofTruncatedFile_restoresNoTruncatedBytes() throws IOException {
+        for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncatedTwiceAroundFailedSync)) {
             assertThat(TestBytes.readFile(after, "a")).matches("o{700}\0*");
         }
     }
 
     @Test
-    void setUsableBytes_onlyHolesAndNewNamesWantRoom() throws IOException {
+    void setUsableBytes_onlyNewBlocksAndNewFilesNeedSpace() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(5_000));
         device.setUsableBytes(4_096);
         DeviceFile file = device.open("a");
@@ -264,7 +264,7 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void copy_isAnotherDisk() throws IOException {
+    void copy_isIndependentOfOriginal() throws IOException {
         MemoryDevice device = grown();
         MemoryDevice copy = device.copy();
         device.open("a").write(TestBytes.of("x"), 0);
@@ -272,15 +272,16 @@ class MemoryDeviceTest extends DeviceContract {
                 .isEqualTo("old" + "n".repeat(1997));
     }
 
-    private interface Scene {
-        MemoryDevice play() throws IOException;
+    private interface DiskScenario {
+        MemoryDevice setUp() throws IOException;
     }
 
-    private static Iterable<MemoryDevice> allCrashesOf(Scene scene) throws IOException {
+    private static Iterable<MemoryDevice> allCrashesOf(DiskScenario scenario) throws IOException {
         Set<MemoryDevice> crashed = new HashSet<>();
-        crashed.add(scene.play().crashLosingAllUnsynced());
-        crashed.add(scene.play().crashKeepingAllUnsynced());
-        for (int seed = 0; seed < CRASHES; seed++) crashed.add(scene.play().crash(random(seed)));
+        crashed.add(scenario.setUp().crashLosingAllUnsynced());
+        crashed.add(scenario.setUp().crashKeepingAllUnsynced());
+        for (int seed = 0; seed < CRASHES; seed++)
+            crashed.add(scenario.setUp().crash(random(seed)));
         return crashed;
     }
 
@@ -288,7 +289,7 @@ class MemoryDeviceTest extends DeviceContract {
         return RandomGeneratorFactory.getDefault().create(seed);
     }
 
-    /** A file "a" with the bytes "old", and nothing unsynced. */
+    /** Returns a device with one fully synced file, "a", that contains "old". */
     private static MemoryDevice synced() throws IOException {
         return syncedFile("old");
     }
@@ -329,7 +330,7 @@ class MemoryDeviceTest extends DeviceContract {
     }
 
     @Test
-    void failedSync_isToldToEachHandleThatWasOpen() throws IOException {
+    void failedSync_isReportedToEveryOpenHandle() throws IOException {
         MemoryDevice device = synced();
         try (DeviceFile other = device.open("a")) {
             failSync(device);
@@ -351,19 +352,19 @@ class MemoryDeviceTest extends DeviceContract {
         return device;
     }
 
-    private static MemoryDevice cut() throws IOException {
+    private static MemoryDevice truncated() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(2000));
         device.open("a").setSize(700);
         return device;
     }
 
-    private static MemoryDevice cutAndRewritten() throws IOException {
-        MemoryDevice device = cut();
+    private static MemoryDevice truncatedAndRewritten() throws IOException {
+        MemoryDevice device = truncated();
         device.open("a").write(TestBytes.of("n".repeat(1300)), 700);
         return device;
     }
 
-    private static MemoryDevice writtenCutAndRewritten() throws IOException {
+    private static MemoryDevice writtenTruncatedAndRewritten() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(2048));
         try (DeviceFile file = device.open("a")) {
             file.write(TestBytes.of("m".repeat(2048)), 0);
@@ -373,8 +374,8 @@ class MemoryDeviceTest extends DeviceContract {
         return device;
     }
 
-    private static MemoryDevice cutWithAFailedSyncGrownAndCutAgain() throws IOException {
-        MemoryDevice device = cut();
+    private static MemoryDevice truncatedTwiceAroundFailedSync() throws IOException {
+        MemoryDevice device = truncated();
         failSync(device);
         try (DeviceFile file = device.open("a")) {
             file.sync();
@@ -385,8 +386,8 @@ class MemoryDeviceTest extends DeviceContract {
         return device;
     }
 
-    private static MemoryDevice cutSyncedAndRewritten() throws IOException {
-        MemoryDevice device = cut();
+    private static MemoryDevice truncatedSyncedAndRewritten() throws IOException {
+        MemoryDevice device = truncated();
         try (DeviceFile file = device.open("a")) {
             file.sync();
             file.write(TestBytes.of("n".repeat(1300)), 700);

@@ -14,16 +14,16 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names of a {@link MemoryDevice}: as they are seen, as they are on the disk, and the changes
- * that lead from the one to the other, in their order. Not thread-safe.
+ * The directory tree of a {@link MemoryDevice}: the visible entries, the durable entries, and the
+ * ordered unsynced changes between them. Not thread-safe.
  */
 final class MemoryDirectoryTree {
-    /** Target of a name. */
+    /** The target of a directory entry. */
     sealed interface Node {}
 
     record Directory() implements Node {}
 
-    /** A symbolic link; two are the same only if they are one object. */
+    /** A symbolic link, compared by identity. */
     static final class Link implements Node {
         final String target;
 
@@ -32,7 +32,7 @@ final class MemoryDirectoryTree {
         }
     }
 
-    /** A file; two are the same only if they are one object. */
+    /** A regular file, compared by identity. */
     static final class RegularFile implements Node {
         final MemoryFileImage image;
 
@@ -41,16 +41,17 @@ final class MemoryDirectoryTree {
         }
     }
 
-    /** {@code from} is empty when the name is new, {@code to} when it is deleted. */
-    private record Change(String from, String to, Node node, Set<String> unsyncedDirectories) {
-        static Change of(String from, String to, Node node) {
+    /** An unsynced rename; {@code from} is empty for a create, and {@code to} for a delete. */
+    private record DirectoryChange(
+            String from, String to, Node node, Set<String> unsyncedDirectories) {
+        static DirectoryChange of(String from, String to, Node node) {
             Set<String> directories = new TreeSet<>();
             if (!from.isEmpty()) directories.add(DevicePath.parent(from));
             if (!to.isEmpty()) directories.add(DevicePath.parent(to));
-            return new Change(from, to, node, directories);
+            return new DirectoryChange(from, to, node, directories);
         }
 
-        /** A directory whose entries are still there cannot have been deleted. */
+        /** Applies this change, unless it deletes a directory that still has entries. */
         void applyTo(Map<String, Node> names) {
             if (to.isEmpty() && hasEntries(names, from)) return;
             if (!from.isEmpty() && names.get(from) == node) names.remove(from);
@@ -58,22 +59,22 @@ final class MemoryDirectoryTree {
         }
     }
 
-    private final TreeMap<String, Node> seen = new TreeMap<>();
+    private final TreeMap<String, Node> visible = new TreeMap<>();
     private final TreeMap<String, Node> durable = new TreeMap<>();
-    private final List<Change> unsynced = new ArrayList<>();
+    private final List<DirectoryChange> unsynced = new ArrayList<>();
 
-    private final MemoryDiskSpace room;
+    private final MemoryDiskSpace space;
 
-    MemoryDirectoryTree(MemoryDiskSpace room) {
-        this.room = room;
+    MemoryDirectoryTree(MemoryDiskSpace space) {
+        this.space = space;
     }
 
-    MemoryDiskSpace room() {
-        return room;
+    MemoryDiskSpace space() {
+        return space;
     }
 
     @Nullable Node get(String path) {
-        return path.isEmpty() ? new Directory() : seen.get(path);
+        return path.isEmpty() ? new Directory() : visible.get(path);
     }
 
     MemoryFileImage file(String path) throws IOException {
@@ -81,19 +82,19 @@ final class MemoryDirectoryTree {
     }
 
     MemoryFileImage create(String path) throws IOException {
-        if (seen.containsKey(path)) throw new FileAlreadyExistsException(path);
+        if (visible.containsKey(path)) throw new FileAlreadyExistsException(path);
         requireDirectory(DevicePath.parent(path));
-        requireRoom(path);
-        RegularFile file = new RegularFile(new MemoryFileImage(room));
-        change(Change.of("", path, file));
+        requireSpace(path);
+        RegularFile file = new RegularFile(new MemoryFileImage(space));
+        change(DirectoryChange.of("", path, file));
         return file.image;
     }
 
     void createLink(String path, String target) throws IOException {
-        if (seen.containsKey(path)) throw new FileAlreadyExistsException(path);
+        if (visible.containsKey(path)) throw new FileAlreadyExistsException(path);
         requireDirectory(DevicePath.parent(path));
-        requireRoom(path);
-        change(Change.of("", path, new Link(target)));
+        requireSpace(path);
+        change(DirectoryChange.of("", path, new Link(target)));
     }
 
     void createDirectories(String path) throws IOException {
@@ -101,37 +102,37 @@ final class MemoryDirectoryTree {
         for (String part : DevicePath.parts(path)) {
             String parent = current;
             current = DevicePath.join(parent, part);
-            if (seen.get(current) instanceof RegularFile) {
+            if (visible.get(current) instanceof RegularFile) {
                 throw new FileAlreadyExistsException(current);
             }
-            if (!seen.containsKey(current)) {
-                requireRoom(current);
-                change(Change.of("", current, new Directory()));
+            if (!visible.containsKey(current)) {
+                requireSpace(current);
+                change(DirectoryChange.of("", current, new Directory()));
             }
             sync(parent);
         }
     }
 
     void rename(String from, String to) throws IOException {
-        Node file = seen.get(from) instanceof Link link ? link : regularFile(from);
+        Node file = visible.get(from) instanceof Link link ? link : regularFile(from);
         requireDirectory(DevicePath.parent(to));
-        if (seen.get(to) instanceof Directory) throw new FileAlreadyExistsException(to);
-        if (seen.get(to) instanceof RegularFile replaced && replaced != file) {
+        if (visible.get(to) instanceof Directory) throw new FileAlreadyExistsException(to);
+        if (visible.get(to) instanceof RegularFile replaced && replaced != file) {
             replaced.image.delete();
         }
-        change(Change.of(from, to, file));
+        change(DirectoryChange.of(from, to, file));
     }
 
     void delete(String path) throws IOException {
-        Node node = seen.get(path);
+        Node node = visible.get(path);
         if (node == null) return;
-        if (hasEntries(seen, path)) throw new DirectoryNotEmptyException(path);
+        if (hasEntries(visible, path)) throw new DirectoryNotEmptyException(path);
         if (node instanceof RegularFile file) file.image.delete();
-        change(Change.of(path, "", node));
+        change(DirectoryChange.of(path, "", node));
     }
 
     List<String> list(String directory) {
-        return seen.keySet().stream()
+        return visible.keySet().stream()
                 .filter(path -> DevicePath.parent(path).equals(directory))
                 .map(DevicePath::name)
                 .sorted()
@@ -147,22 +148,24 @@ final class MemoryDirectoryTree {
         unsynced.removeIf(change -> change.unsyncedDirectories().isEmpty());
     }
 
-    /** The names after a power loss; their files are still the old ones. */
-    MemoryDirectoryTree crash(CrashPolicy survival) {
-        MemoryDirectoryTree names = new MemoryDirectoryTree(MemoryDiskSpace.unlimited(room.copiesOnWrite()));
+    /** Returns the directory tree and files that survive a power loss. */
+    MemoryDirectoryTree crash(CrashPolicy policy) {
+        MemoryDirectoryTree names =
+                new MemoryDirectoryTree(MemoryDiskSpace.unlimited(space.copiesOnWrite()));
         names.durable.putAll(durable);
         unsynced.stream()
-                .filter(_ -> survival.survives())
+                .filter(_ -> policy.survives())
                 .forEach(change -> change.applyTo(names.durable));
-        names.convert(image -> image.crash(survival, names.room));
+        names.convert(image -> image.crash(policy, names.space));
         return names;
     }
 
-    /** A copy of the names and files, with everything synced. */
+    /** Returns a fully synced copy of the directory tree and its files. */
     MemoryDirectoryTree copy() {
-        MemoryDirectoryTree names = new MemoryDirectoryTree(MemoryDiskSpace.unlimited(room.copiesOnWrite()));
-        names.durable.putAll(seen);
-        names.convert(image -> image.copy(names.room));
+        MemoryDirectoryTree names =
+                new MemoryDirectoryTree(MemoryDiskSpace.unlimited(space.copiesOnWrite()));
+        names.durable.putAll(visible);
+        names.convert(image -> image.copy(names.space));
         return names;
     }
 
@@ -173,25 +176,25 @@ final class MemoryDirectoryTree {
                     case Link link -> link;
                     case RegularFile file -> new RegularFile(conversion.apply(file.image));
                 });
-        seen.putAll(durable);
+        visible.putAll(durable);
     }
 
-    /** A new name may need another block of its directory. */
-    private void requireRoom(String path) throws IOException {
-        if (room.usableBytes() == 0) throw new IOException(path + ": No space left on device");
+    /** Throws if the disk is full, since a new entry may need another directory block. */
+    private void requireSpace(String path) throws IOException {
+        if (space.usableBytes() == 0) throw new IOException(path + ": No space left on device");
     }
 
     private static boolean hasEntries(Map<String, Node> names, String directory) {
         return names.keySet().stream().anyMatch(path -> DevicePath.parent(path).equals(directory));
     }
 
-    private void change(Change change) {
-        change.applyTo(seen);
+    private void change(DirectoryChange change) {
+        change.applyTo(visible);
         unsynced.add(change);
     }
 
     private RegularFile regularFile(String path) throws IOException {
-        Node node = seen.get(path);
+        Node node = visible.get(path);
         if (node instanceof RegularFile file) return file;
         if (node == null) throw new NoSuchFileException(path);
         throw new IOException(path + " is a directory");

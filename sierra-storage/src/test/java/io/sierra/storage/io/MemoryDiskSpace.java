@@ -2,7 +2,7 @@ package io.sierra.storage.io;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Room on a {@link MemoryDevice}, in the units in which file systems give it away. */
+/** Tracks the free space of a {@link MemoryDevice}, in allocation units. */
 final class MemoryDiskSpace {
     static final long UNIT_BYTES = 4_096;
 
@@ -14,16 +14,11 @@ final class MemoryDiskSpace {
         this.copiesOnWrite = copiesOnWrite;
     }
 
-    /** Enough room for any test. */
     static MemoryDiskSpace unlimited() {
         return unlimited(/* copiesOnWrite= */ false);
     }
 
-    /**
-     * Unlimited room.
-     *
-     * @param copiesOnWrite whether overwriting takes room until the next sync
-     */
+    /** Returns unlimited space; copy-on-write makes overwrites take space until a sync. */
     static MemoryDiskSpace unlimited(boolean copiesOnWrite) {
         return new MemoryDiskSpace(1L << 28, copiesOnWrite);
     }
@@ -32,7 +27,7 @@ final class MemoryDiskSpace {
         return copiesOnWrite;
     }
 
-    /** Units that so many bytes take. */
+    /** Returns the number of allocation units that this many bytes need. */
     static int unitsOf(long bytes) {
         return Math.toIntExact(Math.ceilDiv(bytes, UNIT_BYTES));
     }
@@ -45,17 +40,17 @@ final class MemoryDiskSpace {
         freeUnits.set(bytes / UNIT_BYTES);
     }
 
-    /** Takes one unit, if there is one. */
+    /** Allocates one unit; returns false if the disk is full. */
     boolean tryTake() {
         return freeUnits.getAndUpdate(free -> free > 0 ? free - 1 : free) > 0;
     }
 
-    /** Takes the units already in use on a disk with files. */
+    /** Accounts for units that existing files already use, even beyond the free space. */
     void take(int units) {
         freeUnits.addAndGet(-units);
     }
 
-    void give(int units) {
+    void release(int units) {
         freeUnits.addAndGet(units);
     }
 }

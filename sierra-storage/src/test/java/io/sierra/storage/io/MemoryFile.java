@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.NonWritableChannelException;
 
-/** An open file of a {@link MemoryDevice}; many may share an image. */
+/** An open file handle of a {@link MemoryDevice}. Several handles may share one image. */
 public final class MemoryFile implements DeviceFile {
-    /** Part of the message of a sync that fails because one through another handle did. */
+    /** Message fragment for a sync that fails because a sync through another handle failed. */
     public static final String TOLD_LATE = "a sync through another handle has failed";
 
     private final MemoryDevice device;
@@ -18,15 +18,15 @@ public final class MemoryFile implements DeviceFile {
     private final boolean writable;
     private volatile boolean closed;
 
-    /** Failed syncs of the file that this handle has reported. */
-    private int toldFailures;
+    /** Number of the file's failed syncs that this handle has already reported. */
+    private int reportedFailures;
 
     MemoryFile(MemoryDevice device, String name, MemoryFileImage image, boolean writable) {
         this.device = device;
         this.name = name;
         this.image = image;
         this.writable = writable;
-        this.toldFailures = image.failedSyncs();
+        this.reportedFailures = image.failedSyncs();
     }
 
     @Override
@@ -60,28 +60,28 @@ public final class MemoryFile implements DeviceFile {
         return image.read(target, fileOffset);
     }
 
-    /** Fails once after a failed sync through another handle too, as Linux does since 4.13. */
+    /** Also fails once after a sync through another handle has failed, like Linux since 4.13. */
     @Override
     public void sync() throws IOException {
         requireOpen();
         image.sync();
-        if (toldFailures != image.failedSyncs()) {
-            toldFailures = image.failedSyncs();
+        if (reportedFailures != image.failedSyncs()) {
+            reportedFailures = image.failedSyncs();
             throw new IOException(name + ": " + TOLD_LATE);
         }
-        // After a power loss in between, the next start has seen the earlier bytes.
+        // If the power failed during the sync, the surviving disk may lack the data.
         device.requirePower();
     }
 
-    /** Fails a sync: the system takes its data for written. */
+    /** Simulates a failed sync, after which the OS treats the dirty pages as clean. */
     void failSync() {
-        image.forget();
-        toldFailures = image.failedSyncs();
+        image.failSync();
+        reportedFailures = image.failedSyncs();
     }
 
     @Override
     public boolean isInPlace() {
-        return device.leadsTo(name, image);
+        return device.refersTo(name, image);
     }
 
     @Override

@@ -15,23 +15,23 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The bytes of one file of a {@link MemoryDevice}: as reads and maps see them, and, for each sector
- * written since the last sync, as they may be on the disk.
+ * The contents of one {@link MemoryDevice} file: the bytes that reads and mappings see, and the
+ * versions that the disk may hold of each sector written since the last sync.
  *
- * <p>After a failed sync, the system takes unwritten sectors for written: they are
- * <em>forgotten</em>, and no later sync makes them durable unless they are written once more
- * (Rebello et al., Can Applications Recover from fsync Failures?, 2020).
+ * <p>After a failed sync, the OS treats dirty sectors as clean. Such <em>forgotten</em> sectors
+ * become durable only if they are written again (Rebello et al., "Can Applications Recover from
+ * fsync Failures?", 2020).
  *
- * <p>Growth beyond the reserved bytes moves to a block twice as large. Writes go to the old blocks
- * too, so that an earlier map keeps seeing what is written within its range.
+ * <p>A growing file moves to a memory block of twice the size. Writes also go to the old blocks, so
+ * that earlier mappings keep seeing them.
  */
 final class MemoryFileImage {
     static final int SECTOR_BYTES = 512;
     private static final long SMALLEST_BLOCK = 4 * 1024;
     private static final MemorySegment ZEROS = MemorySegment.ofArray(new byte[64 * 1024]);
 
-    /** Keeps the memory under a map as long as the map's arena holds on to this clean-up. */
-    private record KeptReachable(MemorySegment block) implements Consumer<MemorySegment> {
+    /** A no-op cleanup action that keeps a block reachable for as long as a mapping's arena. */
+    private record BlockKeepAlive(MemorySegment block) implements Consumer<MemorySegment> {
         @Override
         public void accept(MemorySegment map) {}
     }
@@ -40,32 +40,29 @@ final class MemoryFileImage {
     private final NavigableMap<Long, SectorHistory> unsyncedSectors = new TreeMap<>();
     private final Set<Long> forgottenSectors = new HashSet<>();
 
-    /** Parts of the file that take room on the disk, in units of {@link MemoryDiskSpace#UNIT_BYTES}. */
+    /** The units of {@link MemoryDiskSpace#UNIT_BYTES} for which disk space is allocated. */
     private final BitSet occupied = new BitSet();
 
-    /** Occupied units written since the last sync: rewriting them takes no room. */
+    /** The units written since the last sync, which copy-on-write can rewrite without new space. */
     private final BitSet written = new BitSet();
 
-    /** Units that the next sync frees: the old ones of what was copied on write. */
+    /** Number of units that were replaced by copy-on-write, and that the next sync frees. */
     private int superseded;
 
-    private MemoryDiskSpace room;
+    private MemoryDiskSpace space;
     private long size;
     private long syncedSize;
 
-    /**
-     * A sector boundary from which the file has never held anything but zeros. Preallocated space
-     * after it needs no history and no copying.
-     */
+    /** Sector boundary after which the file has only ever held zeros, and needs no history. */
     private long zerosFrom;
 
     private int failedSyncs;
 
-    /** Smallest size since the last sync, if it was ever made smaller. */
-    private long cutAt = Long.MAX_VALUE;
+    /** The smallest size to which the file was truncated since the last sync, if any. */
+    private long truncatedAt = Long.MAX_VALUE;
 
-    MemoryFileImage(MemoryDiskSpace room) {
-        this.room = room;
+    MemoryFileImage(MemoryDiskSpace space) {
+        this.space = space;
     }
 
     synchronized long size() {
@@ -75,9 +72,9 @@ final class MemoryFileImage {
     synchronized void setSize(long sizeBytes) {
         if (sizeBytes < size) {
             rememberSectors(sizeBytes, size);
-            cutSectors(sizeBytes);
-            cutAt = Math.min(cutAt, sizeBytes);
-            giveUp(MemoryDiskSpace.unitsOf(sizeBytes));
+            truncateSectors(sizeBytes);
+            truncatedAt = Math.min(truncatedAt, sizeBytes);
+            freeUnitsFrom(MemoryDiskSpace.unitsOf(sizeBytes));
             for (MemorySegment block : blocks) {
                 long end = Math.min(Math.min(size, zerosFrom), block.byteSize());
                 if (sizeBytes < end) block.asSlice(sizeBytes, end - sizeBytes).fill((byte) 0);
@@ -87,7 +84,7 @@ final class MemoryFileImage {
         size = sizeBytes;
     }
 
-    /** Writes what there is room for; false if that is not all of it. */
+    /** Writes as much as the disk has space for; returns false if the write is incomplete. */
     synchronized boolean write(ByteBuffer source, long fileOffset) {
         long wanted = fileOffset + source.remaining();
         long end = occupy(fileOffset, wanted);
@@ -132,13 +129,13 @@ final class MemoryFileImage {
         if (used > 0) image.current().copyFrom(current().asSlice(0, used));
     }
 
-    /** Takes room for holes; returns the end of what there is room for. */
+    /** Allocates disk space for a range, and returns the offset up to which that succeeded. */
     private long occupy(long start, long end) {
         int lastUnit = MemoryDiskSpace.unitsOf(end);
         for (int unit = (int) (start / MemoryDiskSpace.UNIT_BYTES); unit < lastUnit; unit++) {
-            boolean isCopied = occupied.get(unit) && room.copiesOnWrite() && !written.get(unit);
+            boolean isCopied = occupied.get(unit) && space.copiesOnWrite() && !written.get(unit);
             if (!occupied.get(unit) || isCopied) {
-                if (!room.tryTake()) return Math.max(start, unit * MemoryDiskSpace.UNIT_BYTES);
+                if (!space.tryTake()) return Math.max(start, unit * MemoryDiskSpace.UNIT_BYTES);
                 occupied.set(unit);
                 written.set(unit);
                 superseded += isCopied ? 1 : 0;
@@ -147,22 +144,22 @@ final class MemoryFileImage {
         return end;
     }
 
-    private void giveUp(int firstUnit) {
+    private void freeUnitsFrom(int firstUnit) {
         int before = occupied.cardinality();
         occupied.clear(firstUnit, Math.max(firstUnit, occupied.length()));
-        room.give(before - occupied.cardinality());
+        space.release(before - occupied.cardinality());
     }
 
-    /** Frees the room of a file that has lost its name. */
+    /** Frees the disk space of a deleted file. */
     synchronized void delete() {
-        giveUp(0);
-        room = MemoryDiskSpace.unlimited();
+        freeUnitsFrom(0);
+        space = MemoryDiskSpace.unlimited();
     }
 
-    /** Moves the file to another disk. */
-    private MemoryFileImage on(MemoryDiskSpace newRoom) {
-        room = newRoom;
-        room.take(occupied.cardinality());
+    /** Charges this file's space to another disk, and returns the file. */
+    private MemoryFileImage on(MemoryDiskSpace newSpace) {
+        space = newSpace;
+        space.take(occupied.cardinality());
         return this;
     }
 
@@ -175,39 +172,39 @@ final class MemoryFileImage {
 
     synchronized void sync() {
         written.clear();
-        room.give(superseded);
+        space.release(superseded);
         superseded = 0;
         if (forgottenSectors.isEmpty()) {
             unsyncedSectors.clear();
         } else {
             unsyncedSectors.keySet().retainAll(forgottenSectors);
-            unsyncedSectors.values().forEach(SectorHistory::keepCut);
+            unsyncedSectors.values().forEach(SectorHistory::commitTruncation);
         }
         syncedSize = size;
-        cutAt = Long.MAX_VALUE;
+        truncatedAt = Long.MAX_VALUE;
     }
 
     synchronized int failedSyncs() {
         return failedSyncs;
     }
 
-    /** Forgets, after a failed sync, that these sectors are unwritten. */
-    synchronized void forget() {
+    /** Simulates a failed sync, by marking all dirty sectors as forgotten. */
+    synchronized void failSync() {
         failedSyncs++;
         forgottenSectors.addAll(unsyncedSectors.keySet());
     }
 
-    /** A copy of the file, with everything synced. */
-    synchronized MemoryFileImage copy(MemoryDiskSpace newRoom) {
+    /** Returns a fully synced copy of the file. */
+    synchronized MemoryFileImage copy(MemoryDiskSpace newSpace) {
         MemoryFileImage image = new MemoryFileImage(MemoryDiskSpace.unlimited());
         image.setSize(size);
         copyContentTo(image);
         image.sync();
         image.occupied.or(occupied);
-        return image.on(newRoom);
+        return image.on(newSpace);
     }
 
-    /** A view that lives as long as {@code arena}. */
+    /** Returns a read-only view that stays valid until {@code arena} is closed. */
     @SuppressWarnings("restricted")
     synchronized MemorySegment map(String name, long fileOffset, long lengthBytes, Arena arena)
             throws IOException {
@@ -224,32 +221,32 @@ final class MemoryFileImage {
         reserve(1);
         MemorySegment block = current();
         return block.asSlice(fileOffset, lengthBytes)
-                .reinterpret(arena, new KeptReachable(block))
+                .reinterpret(arena, new BlockKeepAlive(block))
                 .asReadOnly();
     }
 
-    /** The file after a power loss, with nothing left to sync; this one must not be used again. */
-    synchronized MemoryFileImage crash(CrashPolicy survival, MemoryDiskSpace newRoom) {
-        if (unsyncedSectors.isEmpty() && cutAt == Long.MAX_VALUE && size == syncedSize) {
-            return on(newRoom);
+    /** Returns the file as it survives a power loss. This image must not be used afterwards. */
+    synchronized MemoryFileImage crash(CrashPolicy policy, MemoryDiskSpace newSpace) {
+        if (unsyncedSectors.isEmpty() && truncatedAt == Long.MAX_VALUE && size == syncedSize) {
+            return on(newSpace);
         }
-        boolean cutIsLost = cutAt < syncedSize && !survival.survives();
+        boolean truncationIsLost = truncatedAt < syncedSize && !policy.survives();
         MemoryFileImage image = new MemoryFileImage(MemoryDiskSpace.unlimited());
         image.setSize(Math.max(size, syncedSize));
         copyContentTo(image);
         unsyncedSectors.forEach((sector, history) -> {
-            byte[] content = history.afterCrash(survival, cutIsLost);
+            byte[] content = history.afterCrash(policy, truncationIsLost);
             if (content != null) image.restore(sector, content);
         });
-        long oldSize = Math.min(syncedSize, cutAt);
-        image.setSize(cutIsLost ? syncedSize : survival.size(oldSize, size));
+        long oldSize = Math.min(syncedSize, truncatedAt);
+        image.setSize(truncationIsLost ? syncedSize : policy.size(oldSize, size));
         image.sync();
         image.occupied.or(occupied);
-        image.giveUp(MemoryDiskSpace.unitsOf(image.size));
-        return image.on(newRoom);
+        image.freeUnitsFrom(MemoryDiskSpace.unitsOf(image.size));
+        return image.on(newSpace);
     }
 
-    /** Flips bits on the disk itself: reads see it at once, and a crash does not undo it. */
+    /** Flips bits on the disk itself: reads see the change at once, and a crash keeps it. */
     synchronized void flip(long fileOffset, int mask) {
         markUsed(fileOffset + 1);
         for (MemorySegment block : blocks) {
@@ -278,14 +275,14 @@ final class MemoryFileImage {
         }
     }
 
-    private void cutSectors(long sizeBytes) {
+    private void truncateSectors(long sizeBytes) {
         unsyncedSectors
                 .tailMap(sizeBytes / SECTOR_BYTES)
                 .forEach((sector, history) ->
-                        history.cut((int) Math.max(0, sizeBytes - sector * SECTOR_BYTES)));
+                        history.truncate((int) Math.max(0, sizeBytes - sector * SECTOR_BYTES)));
     }
 
-    /** Invariant: blocks hold zeros from the size of the file on. */
+    /** Ensures that memory is reserved. Blocks always hold zeros beyond the end of the file. */
     private void reserve(long bytes) {
         long reserved = blocks.isEmpty() ? 0 : current().byteSize();
         if (bytes <= reserved) return;

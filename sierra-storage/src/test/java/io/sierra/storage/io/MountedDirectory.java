@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A directory of a disk that is mounted in a {@link MemoryDevice}. Like an object store it neither
- * renames nor changes files.
+ * A directory of another disk that is mounted in a {@link MemoryDevice}. Like an object store, it
+ * supports neither renaming nor modifying files.
  *
- * @param base path on that disk
- * @param name under which it is seen
+ * @param base the directory's path on that disk
+ * @param name the directory's path as seen through the mount
  */
 record MountedDirectory(Device disk, String base, String name) implements Device {
     private String pathOf(String path) {

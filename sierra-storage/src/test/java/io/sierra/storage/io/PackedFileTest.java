@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** Files with and without their zeros, on a disk that has its moods. */
+/** Tests opening packed and unpacked segment files, including on a failing disk. */
 final class PackedFileTest {
     private static final String PATH = "data.evts";
     private static final int LENGTH = 20_000;
@@ -30,7 +30,7 @@ final class PackedFileTest {
     }
 
     @Test
-    void open_ofAPlainSegment_readsItsHeadAlone() throws IOException {
+    void open_unpackedSegment_readsOnlyItsHeader() throws IOException {
         try (DeviceFile file = disk.create(PATH)) {
             file.write(ByteBuffer.wrap("EVTS".getBytes(StandardCharsets.US_ASCII)), 0);
             file.setSize(LENGTH);
@@ -40,7 +40,7 @@ final class PackedFileTest {
     }
 
     @Test
-    void open_whileTheDiskCannotRead_waitsForTheEndOfErrors() throws IOException {
+    void open_transientReadError_waitsAndRetries() throws IOException {
         writePacked();
         faults.makeUnreadableForAWhile(PATH, 0, LENGTH);
         try (DeviceFile file = open()) {

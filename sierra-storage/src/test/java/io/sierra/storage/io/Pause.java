@@ -14,12 +14,12 @@ public final class Pause implements AutoCloseable {
 
     Pause() {}
 
-    /** Waits until some thread hangs in the operation. */
+    /** Waits until a thread is blocked in the paused operation. */
     public void awaitReached() throws InterruptedException {
         reached.await();
     }
 
-    /** Lets the operation go on; also before it was reached. */
+    /** Lets the operation continue. May be called before the operation is reached. */
     public void release() {
         released.countDown();
     }

@@ -8,20 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Contents that the disk may hold of a sector written since the last sync, besides what reads see.
- * The system writes a sector back whenever it likes, so any content since then may be left. All are
- * kept, since a sector rarely has more than a few between two syncs.
+ * The earlier versions of a sector that was written since the last sync. The OS may write a sector
+ * back at any time, so a crash can leave any of them. There are rarely more than a few.
  */
 final class SectorHistory {
     private static final byte[] ZEROS = new byte[MemoryFileImage.SECTOR_BYTES];
 
-    /** The synced one first, without the newest. */
+    /** The versions in order, starting with the synced one and excluding the current one. */
     private final List<byte[]> contents = new ArrayList<>(1);
 
-    /** Contents from before the file was first cut; null if it was not. */
-    private @Nullable List<byte[]> uncut;
+    /** The versions from before the file's first unsynced truncation; null if there was none. */
+    private @Nullable List<byte[]> beforeTruncation;
 
-    /** Adds the content that is about to be replaced. */
+    /** Records the version that is about to be overwritten. */
     void add(MemorySegment content) {
         byte[] bytes = content.toArray(ValueLayout.JAVA_BYTE);
         if (contents.isEmpty() || !Arrays.equals(contents.getLast(), bytes)) {
@@ -29,9 +28,9 @@ final class SectorHistory {
         }
     }
 
-    /** Cuts the file after so many bytes of the sector: zeros the rest in all contents. */
-    void cut(int lengthBytes) {
-        if (uncut == null) uncut = List.copyOf(contents);
+    /** Truncates the file within this sector, zeroing the rest of the sector in all versions. */
+    void truncate(int lengthBytes) {
+        if (beforeTruncation == null) beforeTruncation = List.copyOf(contents);
         contents.replaceAll(content -> firstBytesOf(content, lengthBytes));
     }
 
@@ -42,16 +41,16 @@ final class SectorHistory {
         return bytes;
     }
 
-    /** Makes the cut durable, though not this sector. */
-    void keepCut() {
-        uncut = null;
+    /** Makes the truncation durable, although the sector itself stays unsynced. */
+    void commitTruncation() {
+        beforeTruncation = null;
     }
 
-    /** Content after a power loss; null if reads see the same. */
-    byte @Nullable [] afterCrash(CrashPolicy survival, boolean cutIsLost) {
-        List<byte[]> before = uncut;
-        if (cutIsLost && before != null) return before.get(survival.version(before.size()));
-        int version = survival.version(contents.size() + 1);
+    /** Returns the version that survives a power loss, or null if it is the current version. */
+    byte @Nullable [] afterCrash(CrashPolicy policy, boolean truncationIsLost) {
+        List<byte[]> before = beforeTruncation;
+        if (truncationIsLost && before != null) return before.get(policy.version(before.size()));
+        int version = policy.version(contents.size() + 1);
         return version < contents.size() ? contents.get(version) : null;
     }
 }

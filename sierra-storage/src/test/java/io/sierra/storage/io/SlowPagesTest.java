@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses a file of holes, of which no page is in memory before it is read. */
+/** Uses a sparse file, none of whose pages is in memory before it is read. */
 final class SlowPagesTest {
     private static final long MEGABYTE = 1 << 20;
 
@@ -24,7 +24,7 @@ final class SlowPagesTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void bytesOfAPart_areInMemoryOnceTheyAreFetched_upToItsEnd() throws IOException {
+    void fetch_loadsRequestedPagesClampedToTheSlice() throws IOException {
         try (Arena arena = Arena.ofConfined();
                 FileChannel file =
                         FileChannel.open(directory.resolve("größe"), CREATE_NEW, READ, WRITE)) {

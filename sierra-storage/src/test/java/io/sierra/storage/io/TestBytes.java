@@ -6,7 +6,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Short texts into and out of files. */
+/** Helpers that write and read short ASCII strings in device files. */
 final class TestBytes {
     private TestBytes() {}
 

@@ -10,10 +10,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The message about storage that cannot be reached has the reason that the system gave. */
+/** The message for unreachable storage must include the reason that the OS gave. */
 final class UnreachableExceptionTest {
     @Test
-    void directoryAndLink_passTheReasonOn(@TempDir Path home) throws IOException {
+    void unreachableDirectoryOrLink_reportsOsReason(@TempDir Path home) throws IOException {
         Path loop = Files.createSymbolicLink(home.resolve("loop"), home.resolve("loop"));
         Files.createSymbolicLink(home.resolve("link"), loop.resolve("file"));
         FileDevice device = FileDevice.open(home);
@@ -28,9 +28,9 @@ final class UnreachableExceptionTest {
                 .hasMessageEndingWith("missing cannot be reached: is it mounted?");
     }
 
-    /** Tests may run as root, who is denied nothing. */
+    /** Creates the exception directly, because a test run as root is never denied access. */
     @Test
-    void deniedAccess_isNotTakenForAMissingMount() {
+    void accessDenied_isNotReportedAsMissingMount() {
         assertThat(UnreachableException.of("/mnt", new AccessDeniedException("/mnt")))
                 .hasMessage("/mnt cannot be reached: permission denied");
     }

@@ -1,4 +1,4 @@
-/** Devices for tests: one that forgets what was not synced, and one that fails on demand. */
+/** Test devices: {@link MemoryDevice} loses unsynced data, {@link FaultyDevice} injects errors. */
 @NullMarked
 package io.sierra.storage.io;
 

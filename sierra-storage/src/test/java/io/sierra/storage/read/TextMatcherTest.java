@@ -28,14 +28,14 @@ final class TextMatcherTest {
         "客户, 客户",
         "𐐀😀, 𐐨😀"
     })
-    void find_otherCase_isFound(String one, String other) {
+    void find_ignoresCase(String one, String other) {
         assertThat(finds(one, ("<" + other + ">").getBytes(UTF_8))).isTrue();
         assertThat(finds(other, one.getBytes(UTF_8))).isTrue();
     }
 
     @ParameterizedTest
     @CsvSource({"größe, grosse", "客户, 客人", "@, `", "[, {", "ab, a"})
-    void find_otherText_isNotFound(String text, String other) {
+    void find_differentText_doesNotMatch(String text, String other) {
         assertThat(finds(text, other.getBytes(UTF_8))).isFalse();
     }
 
@@ -50,13 +50,12 @@ final class TextMatcherTest {
         "A, e08181, false",
         "\uFFFD, ff, false"
     })
-    void find_bytesThatAreNoText_matchNothingAndHideNothing(
-            String text, String hex, boolean isFound) {
+    void find_invalidUtf8_neitherMatchesNorHidesMatches(String text, String hex, boolean isFound) {
         assertThat(finds(text, HexFormat.of().parseHex(hex))).isEqualTo(isFound);
     }
 
     @Test
-    void find_eachLetter_isFoundInItsOtherCases() {
+    void find_everyLetter_matchesItsOtherCases() {
         for (int letter = 0; letter <= Character.MAX_CODE_POINT; letter++) {
             for (int other :
                     new int[] {Character.toUpperCase(letter), Character.toLowerCase(letter)}) {
@@ -73,7 +72,7 @@ final class TextMatcherTest {
     }
 
     @Test
-    void find_piecesCutAnywhere_agreesWithStrings() {
+    void find_arbitraryChunkBoundaries_agreesWithStringSearch() {
         Random random = new Random(1);
         int found = 0;
         for (int round = 0; round < 20_000; round++) {

@@ -1,4 +1,4 @@
-/** Tests of reading. */
+/** Tests of the read path. */
 @NullMarked
 package io.sierra.storage.read;
 

@@ -55,13 +55,13 @@ final class FrameCodecTest {
     }
 
     /** A segment with one frame of events at {@link #START}, and the frame's digest. */
-    private record Encoded(byte[] file, int frameLength, int digest) {
+    private record EncodedSegment(byte[] file, int frameLength, int digest) {
         String hex() {
             return HexFormat.of().formatHex(file, START, START + frameLength);
         }
     }
 
-    private static Encoded encodeEvents(long durableEnd, long watermark) {
+    private static EncodedSegment encodeEvents(long durableEnd, long watermark) {
         ByteBuffer buffer = buffer();
         int digest =
                 new FrameEncoder()
@@ -73,7 +73,7 @@ final class FrameCodecTest {
                                 IDS,
                                 VERSIONS,
                                 TIMESTAMPS);
-        return new Encoded(buffer.array(), buffer.position() - START, digest);
+        return new EncodedSegment(buffer.array(), buffer.position() - START, digest);
     }
 
     private static ByteBuffer buffer() {
@@ -94,7 +94,7 @@ final class FrameCodecTest {
                         + "c0d47e3dfe9c97170700000001000000060600006f7264657273506c61636564"
                         + "6d7b2261223a317d1817161514131211201f1e1d1c1b1a190000000000000000"
                         + "00025851fe9c971700000000000000000100000073000000";
-        Encoded encoded = encodeEvents(4_000, 39);
+        EncodedSegment encoded = encodeEvents(4_000, 39);
         assertThat(encoded.hex()).isEqualTo(golden);
         assertThat(Integer.toHexString(encoded.digest())).isEqualTo("72e23ee");
         assertThat(FrameEncoder.lengthOf(EVENTS)).isEqualTo(encoded.frameLength());
@@ -142,7 +142,7 @@ final class FrameCodecTest {
     }
 
     @Test
-    void moveTo_lostEntries_readsWhatTheyWere() throws CorruptSegmentException {
+    void moveTo_lossMarker_decodesLostRange() throws CorruptSegmentException {
         ByteBuffer buffer = buffer();
         new FrameEncoder().encodeLost(buffer, new FrameStamp(SEGMENT, START, START, 47), LOST, 152);
         FrameReader frame = reader(SEGMENT, buffer.array());
@@ -160,7 +160,7 @@ final class FrameCodecTest {
     }
 
     @Test
-    void encodeFiller_takesAllOfItsRoom() throws CorruptSegmentException {
+    void encodeFiller_occupiesRequestedLength() throws CorruptSegmentException {
         ByteBuffer buffer = buffer();
         new FrameEncoder().encodeFiller(buffer, new FrameStamp(SEGMENT, START, START, 0), 208);
         FrameReader frame = reader(SEGMENT, buffer.array());
@@ -171,8 +171,8 @@ final class FrameCodecTest {
     }
 
     @Test
-    void moveTo_readsWhatWasEncoded() throws CorruptSegmentException {
-        Encoded encoded = encodeEvents(4_000, 39);
+    void moveTo_decodesEncodedEvents() throws CorruptSegmentException {
+        EncodedSegment encoded = encodeEvents(4_000, 39);
         FrameReader frame = reader(SEGMENT, encoded.file());
         frame.moveTo(START);
         assertThat(frame.kind()).isEqualTo(FrameKind.EVENTS);
@@ -206,7 +206,7 @@ final class FrameCodecTest {
 
     @Test
     void look_anyBitFlipped_isDetected() {
-        Encoded encoded = encodeEvents(4_000, 39);
+        EncodedSegment encoded = encodeEvents(4_000, 39);
         int length =
                 ByteBuffer.wrap(encoded.file()).order(ByteOrder.LITTLE_ENDIAN).getInt(START + 12);
         int headerBits = 104 * Byte.SIZE;
@@ -224,8 +224,8 @@ final class FrameCodecTest {
     }
 
     @Test
-    void look_frameOfAnotherPlace_doesNotVerify() {
-        Encoded encoded = encodeEvents(4_000, 39);
+    void look_misplacedFrame_failsVerification() {
+        EncodedSegment encoded = encodeEvents(4_000, 39);
         assertThat(reader(SEGMENT, encoded.file()).look(START)).isEqualTo(Verdict.VALID);
         assertThat(reader(new SegmentId(3, 8), encoded.file()).look(START))
                 .isEqualTo(Verdict.NO_FRAME);
@@ -242,8 +242,8 @@ final class FrameCodecTest {
     }
 
     @Test
-    void look_fileThatEndsWithinTheFrame_findsNone() {
-        Encoded encoded = encodeEvents(4_000, 39);
+    void look_truncatedFrame_findsNoFrame() {
+        EncodedSegment encoded = encodeEvents(4_000, 39);
         FrameReader whole = reader(SEGMENT, encoded.file());
         whole.look(START);
         int end = (int) whole.nextFileOffset() - 7;

@@ -21,7 +21,7 @@ final class FrameSearchTest {
     private static final int CHUNK = FileWindow.CHUNK_BYTES;
     private static final int LENGTH = 3 * CHUNK;
 
-    /** An empty frame has a header and no more. */
+    /** Length of an empty frame, which consists only of a header. */
     private static final int FRAME = FrameReader.HEADER_BYTES;
 
     private final FaultyDevice device = new FaultyDevice(new MemoryDevice());
@@ -43,22 +43,22 @@ final class FrameSearchTest {
 
     @ParameterizedTest(name = "the last byte that is not zero is at {0}")
     @ValueSource(ints = {0, 7, 8, 4_095, 65_536, CHUNK - 1, CHUNK, 2 * CHUNK + 9, LENGTH - 1})
-    void skipZeros_findsWhatIsNotZero(int nonZeroAt) throws IOException {
+    void skipZeros_findsFirstNonZeroWord(int nonZeroAt) throws IOException {
         byte[] bytes = new byte[LENGTH];
         bytes[nonZeroAt] = 1;
         try (FrameSearch search = search(bytes)) {
-            int behind = (nonZeroAt | 7) + 1;
+            int after = (nonZeroAt | 7) + 1;
             assertThat(search.skipZeros(0)).isEqualTo(nonZeroAt & -8);
-            assertThat(search.skipZeros(behind)).isEqualTo(-1);
-            assertThat(search.isZeroFrom(behind)).isTrue();
+            assertThat(search.skipZeros(after)).isEqualTo(-1);
+            assertThat(search.isZeroFrom(after)).isTrue();
             assertThat(search.isZeroFrom(nonZeroAt & -8)).isFalse();
             assertThat(search.nextValid(0)).isEqualTo(-1);
         }
     }
 
-    /** A new segment's file has its full length, which is zero but for the beginning. */
+    /** A new segment file is preallocated, so nearly all of it is zeros. */
     @Test
-    void zerosAtTheEnd_areReadOnce() throws IOException {
+    void trailingZeros_areReadOnlyOnce() throws IOException {
         try (FrameSearch search = search(fileWithFramesAt(64))) {
             long reads = device.faults().count(Operation.READ);
             assertThat(search.nextValid(64 + FRAME)).isEqualTo(-1);
@@ -67,9 +67,9 @@ final class FrameSearchTest {
         }
     }
 
-    /** A long run of damaged frames must not be read once for each of its frames. */
+    /** A long corrupt range must not be rescanned for each frame in it. */
     @Test
-    void nextValid_isLookedForOnce() throws IOException {
+    void nextValid_cachesItsLastResult() throws IOException {
         int last = 2 * CHUNK + 800;
         try (FrameSearch search = search(fileWithFramesAt(800, last))) {
             assertThat(search.nextValid(64)).isEqualTo(800);
@@ -84,7 +84,7 @@ final class FrameSearchTest {
     }
 
     @Test
-    void frameAcrossTheEndOfWhatIsInMemory_isRead() throws IOException {
+    void frameSpanningWindowBoundary_isRead() throws IOException {
         int start = CHUNK - FRAME / 2 / 8 * 8;
         try (FrameSearch search = search(fileWithFramesAt(64, start))) {
             assertThat(search.look(64)).isEqualTo(Verdict.VALID);
@@ -94,7 +94,7 @@ final class FrameSearchTest {
     }
 
     @Test
-    void badSector_isDamageAndNoEnd() throws IOException {
+    void unreadableSector_isCorruptionNotEndOfLog() throws IOException {
         try (FrameSearch search = search(fileWithFramesAt(64, 4_096, 8_192))) {
             device.faults().makeUnreadable(PATH, 4_096, 4_608);
             search.forget();

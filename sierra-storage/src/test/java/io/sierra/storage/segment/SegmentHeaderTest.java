@@ -28,7 +28,7 @@ final class SegmentHeaderTest {
     }
 
     @Test
-    void lossThatIsAccepted_isAddedToEarlierOnes() throws CorruptSegmentException {
+    void withLossAcceptedAt_addsToEarlierLosses() throws CorruptSegmentException {
         SegmentHeader header = HEADER.withLossAcceptedAt(7, 3).withLossAcceptedAt(8, 40);
         SegmentHeader decoded = SegmentHeader.decode(header.encode(), SEGMENT, "file");
         assertThat(decoded.lossAcceptedNanos()).isEqualTo(8);
@@ -36,7 +36,7 @@ final class SegmentHeaderTest {
     }
 
     @Test
-    void withLossesOf_tellsOfThoseOfBothAndIsNeither() {
+    void withLossesOf_sumsLossesAndAdvancesTimestamp() {
         SegmentHeader header = HEADER.withLossAcceptedAt(7, 3);
         assertThat(HEADER.withLossesOf(HEADER)).isEqualTo(HEADER);
         assertThat(HEADER.withLossesOf(header)).isEqualTo(header);
@@ -50,7 +50,7 @@ final class SegmentHeaderTest {
     }
 
     @Test
-    void decode_anyBitFlipped_isRefused() {
+    void decode_anyBitFlipped_throws() {
         for (int bit = 0; bit < SegmentHeader.LENGTH_BYTES * Byte.SIZE; bit++) {
             ByteBuffer bytes = HEADER.encode();
             bytes.put(bit / 8, (byte) (bytes.get(bit / 8) ^ 1 << bit % 8));
@@ -62,7 +62,7 @@ final class SegmentHeaderTest {
     }
 
     @Test
-    void decode_ofAnotherSegment_isRefused() {
+    void decode_headerOfAnotherSegment_throws() {
         for (SegmentId other : new SegmentId[] {new SegmentId(3, 8), new SegmentId(4, 7)}) {
             assertThatThrownBy(() -> SegmentHeader.decode(HEADER.encode(), other, "file"))
                     .isInstanceOf(CorruptSegmentException.class);

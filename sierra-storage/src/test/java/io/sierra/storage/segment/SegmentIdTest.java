@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SegmentIdTest {
     @Test
-    void numberOf_directoryOfASegment_isItsNumber() {
+    void numberOf_segmentDirectoryName_returnsSegmentNumber() {
         for (int number : new int[] {0, 7, 1_234_567_890, Integer.MAX_VALUE - 1}) {
             String directory = new SegmentId(3, number).directory();
             String name = directory.substring(directory.lastIndexOf('/') + 1);
@@ -27,7 +27,7 @@ class SegmentIdTest {
                 "2147483647",
                 "9999999999"
             })
-    void numberOf_anythingElse_isNone(String name) {
+    void numberOf_invalidName_returnsMinusOne(String name) {
         assertThat(SegmentId.numberOf(name)).isEqualTo(-1);
     }
 }

@@ -10,14 +10,14 @@ class StreamIdCacheTest {
     private final StreamIdCache streamIds = new StreamIdCache();
 
     @Test
-    void aStreamThatWasMetIsNotMadeAgain() {
+    void repeatedStreamName_returnsCachedInstance() {
         StreamId met = streamIds.of("orders-1".getBytes(UTF_8));
 
         assertThat(streamIds.of("orders-1".getBytes(UTF_8))).isSameAs(met);
     }
 
     @Test
-    void streamsThatShareAPlaceAreNotMistakenForEachOther() {
+    void collidingStreamNames_returnDistinctIds() {
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < 5_000; i++) {
                 String name = "orders-" + i;

@@ -10,16 +10,14 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 
-/**
- * The streams in which consumer groups and the Java client's processors store their checkpoints.
- */
+/** Recognizes the streams that hold the checkpoints of consumer groups and client processors. */
 public final class CheckpointStreams {
     private static final String PROCESSOR_PREFIX = "$processor-";
     private static final String PROCESSOR_EVENT = "ProcessorChanged";
 
     private CheckpointStreams() {}
 
-    /** Whether a stream has the name of a consumer group's or a processor's stream. */
+    /** Returns true if the name is that of a consumer group's or a processor's stream. */
     public static boolean contains(String stream) {
         return isOfProcessor(stream) || stream.startsWith(OwnStreams.GROUP_PREFIX);
     }
@@ -28,7 +26,7 @@ public final class CheckpointStreams {
         return stream.startsWith(PROCESSOR_PREFIX);
     }
 
-    /** Whether an event with this name in this stream is a checkpoint. */
+    /** Returns true if an event with this name in this stream is a checkpoint. */
     public static boolean isCheckpoint(String stream, String eventName) {
         return isOfProcessor(stream)
                 ? eventName.equals(PROCESSOR_EVENT)
@@ -37,17 +35,14 @@ public final class CheckpointStreams {
                                 || eventName.equals(OwnEvents.GROUP_DELETED));
     }
 
-    /**
-     * Returns the version of a stream's newest checkpoint, or {@link Long#MAX_VALUE} if it has
-     * none.
-     */
+    /** Returns the version of a stream's newest checkpoint, or {@link Long#MAX_VALUE} if none. */
     public static long lastCheckpoint(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
         return checkpointAmongLast(Long.MAX_VALUE, reader, streamId, key, watermark);
     }
 
-    /** The same among the newest {@code count} events. */
+    /** Like {@link #lastCheckpoint}, but searches only the newest {@code count} events. */
     public static long checkpointAmongLast(
             long count, EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {

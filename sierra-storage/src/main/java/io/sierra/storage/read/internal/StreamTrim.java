@@ -29,13 +29,10 @@ public record StreamTrim(StreamId streamId, PartitionKey key, @Nullable EventId 
     /** Part of the message for a deletion that would remove the latest checkpoint. */
     public static final String CHECKPOINT_STAYS = " has its latest positions and stays";
 
-    /**
-     * Attempts to delete a stream between two of its appends. A flood of appends must not prevent
-     * deletion.
-     */
+    /** Number of conditional deletion attempts, bounded so that appends cannot starve it. */
     private static final int CHECKED_ATTEMPTS = 32;
 
-    /** Creates a tombstone for the current state of the log; null if there is nothing to remove. */
+    /** Creates a tombstone for the current log; returns null if there is nothing to remove. */
     @FunctionalInterface
     public interface TombstoneFactory {
         @Nullable EraseOrder create() throws IOException;
@@ -44,7 +41,7 @@ public record StreamTrim(StreamId streamId, PartitionKey key, @Nullable EventId 
     /** A tombstone and the result of appending it. */
     public record Outcome(EraseOrder tombstone, AppendResult result) {}
 
-    /** Whether only the server may trim or erase this stream. */
+    /** Returns true if only the server may trim or erase this stream. */
     public static boolean isReserved(StreamId streamId, PartitionKey key) {
         return streamId.equals(OwnStreams.ERASED)
                 || streamId.equals(OwnStreams.USERS)
@@ -86,11 +83,9 @@ public record StreamTrim(StreamId streamId, PartitionKey key, @Nullable EventId 
     }
 
     /**
-     * Appends a tombstone. A deletion is conditional on the stream's version and is created again
-     * after a conflict. Otherwise a concurrent event would start the next stream generation,
-     * although its writer decided on the old state.
-     *
-     * @return null if the factory creates no tombstone
+     * Appends a tombstone; returns null if the factory creates none. A deletion is conditional on
+     * the stream's version, and is recreated after a conflict. Otherwise an event that was decided
+     * on the old state could start the next stream generation.
      */
     public static @Nullable Outcome append(
             TombstoneFactory factory, BiFunction<EraseOrder, List<StreamCheck>, AppendResult> log)

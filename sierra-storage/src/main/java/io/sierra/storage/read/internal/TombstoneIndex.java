@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * does not always remove the most events. Lookups walk back until they have passed such tombstones.
  */
 public final class TombstoneIndex {
-    /** Distance between the partition ids from which the two kinds of keys are derived. */
+    /** Offset added to a partition id to derive separate key spaces for stream and prefix trims. */
     private static final int PARTITION_IDS = 1 << 16;
 
     private final BucketIndex index;
@@ -45,37 +45,37 @@ public final class TombstoneIndex {
                 StreamId.of(prefix.isEmpty() ? "*" : prefix), partitionId + 2 * PARTITION_IDS);
     }
 
-    /**
-     * See {@link io.sierra.storage.read.EventReader#lifeStart(StreamId,
-     * io.sierra.protocol.id.PartitionKey, long)}.
-     */
+    /** Returns the first version of the stream generation that is current at a watermark. */
     public long generationStart(
             FrameCursor cursor, int partitionId, StreamId stream, long watermark)
             throws IOException {
-        Walk deletions = new Walk(cursor, StreamKey.ofLives(stream, partitionId), watermark);
+        TombstoneIterator deletions =
+                new TombstoneIterator(cursor, StreamKey.ofLives(stream, partitionId), watermark);
         FoundEvent lastRemoved = new FoundEvent();
         long start = 0;
         for (Erasure deletion = deletions.next(); deletion != null; deletion = deletions.next()) {
             start = Math.max(start, deletion.lastVersion() + 1);
             if (index.lastSequenceUpTo(partitionId, deletion.lastSequence(), lastRemoved) >= 0
                     && deletions.nextLocation() <= lastRemoved.location()) {
-                break; // a tombstone that precedes this event removes only older ones
+                break; // tombstones stored before that event remove only older events
             }
         }
         return start;
     }
 
-    /** See {@link io.sierra.storage.read.EventReader#trimHistory}. */
+    /** Returns the latest trimmed timestamp and the newest tombstone number of a stream. */
     public TrimDetails history(FrameCursor cursor, int partitionId, StreamId stream, long watermark)
             throws IOException {
-        Walk trims = new Walk(cursor, streamKey(stream, partitionId), watermark);
+        TombstoneIterator trims =
+                new TombstoneIterator(cursor, streamKey(stream, partitionId), watermark);
         Erasure newest = trims.next();
         long latest = newest == null ? TrimDetails.UNKNOWN : latestMillis(trims);
         String name = stream.toString();
         for (int end = 0; end <= name.length(); end++) {
             if (end == name.length() || !Character.isLowSurrogate(name.charAt(end))) {
-                Walk byPrefix =
-                        new Walk(cursor, prefixKey(name.substring(0, end), partitionId), watermark);
+                TombstoneIterator byPrefix =
+                        new TombstoneIterator(
+                                cursor, prefixKey(name.substring(0, end), partitionId), watermark);
                 Erasure trim = byPrefix.next();
                 if (trim != null && trim.isAbout(stream)) {
                     latest = Math.max(latest, byPrefix.details.latestMillis());
@@ -86,8 +86,8 @@ public final class TombstoneIndex {
     }
 
     /**
-     * Returns the latest trimmed time of a stream if its newest tombstone removed its last event,
-     * otherwise {@link TrimDetails#UNKNOWN}. Reads no frame unless a tombstone follows that event.
+     * Returns a stream's latest trimmed timestamp if its newest tombstone removed its last event,
+     * or else {@link TrimDetails#UNKNOWN}. Reads no frame unless a tombstone follows that event.
      */
     public long latestMillisIfEmptied(
             FrameCursor cursor,
@@ -96,17 +96,16 @@ public final class TombstoneIndex {
             long lastVersion,
             long lastLocation)
             throws IOException {
-        Walk trims = new Walk(cursor, streamKey(stream, partitionId), Long.MAX_VALUE);
+        TombstoneIterator trims =
+                new TombstoneIterator(cursor, streamKey(stream, partitionId), Long.MAX_VALUE);
         Erasure newest = trims.nextLocation() > lastLocation ? trims.next() : null;
         return newest == null || newest.lastVersion() < lastVersion
                 ? TrimDetails.UNKNOWN
                 : latestMillis(trims);
     }
 
-    /**
-     * Combines the time of the current tombstone with those of the tombstones that it did not see.
-     */
-    private static long latestMillis(Walk trims) throws IOException {
+    /** Returns the latest timestamp of the current tombstone and those created concurrently. */
+    private static long latestMillis(TombstoneIterator trims) throws IOException {
         TrimDetails newest = trims.details;
         long latest = newest.latestMillis();
         while (latest != TrimDetails.UNKNOWN
@@ -118,7 +117,7 @@ public final class TombstoneIndex {
     }
 
     /** Iterates over the tombstones of one key that are below a watermark, newest first. */
-    private final class Walk {
+    private final class TombstoneIterator {
         private final FrameCursor cursor;
         private final StreamKey key;
         private final long watermark;
@@ -128,14 +127,14 @@ public final class TombstoneIndex {
         /** Details of the tombstone that {@link #next} returned last. */
         private TrimDetails details = TrimDetails.NONE;
 
-        Walk(FrameCursor cursor, StreamKey key, long watermark) throws IOException {
+        TombstoneIterator(FrameCursor cursor, StreamKey key, long watermark) throws IOException {
             this.cursor = cursor;
             this.key = key;
             this.watermark = watermark;
             nextNumber = index.lastStreamVersionUpTo(key.high(), key.low(), Long.MAX_VALUE, found);
         }
 
-        /** Frame location of the next tombstone; -1 if there is none. */
+        /** Returns the frame location of the next tombstone, or -1 if there is none. */
         long nextLocation() {
             return nextNumber < 0 ? -1 : found.location();
         }
