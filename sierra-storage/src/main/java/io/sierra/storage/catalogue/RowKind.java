@@ -63,7 +63,7 @@ enum RowKind {
             case 4 -> STREAM;
             case 5 -> SUM;
             case 6 -> EXPIRED;
-            default -> throw new IllegalArgumentException("there is no row of kind " + code);
+            default -> throw new IllegalArgumentException("unknown row kind " + code);
         };
     }
 
@@ -81,7 +81,7 @@ enum RowKind {
             case EXPIRED, NAME, DAY -> add(row, older, 0);
             case STREAM ->
                     row.setWeight(row.events() + older.events(), row.begins() || older.begins());
-            case SUM -> throw new IllegalStateException("sums are of one file");
+            case SUM -> throw new IllegalStateException("prefix sums cannot be merged");
         }
     }
 

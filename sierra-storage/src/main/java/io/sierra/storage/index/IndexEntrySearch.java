@@ -38,7 +38,8 @@ final class IndexEntrySearch {
         long low = file.firstEntry(line);
         long high = file.firstEntry(line + 1);
         if (low < 0 || low > high || high > count) {
-            throw file.corrupt("line " + line + " has entries " + low + " to " + high);
+            throw file.corrupt(
+                    "filter line " + line + " has invalid entry range " + low + " to " + high);
         }
         if (low == high) {
             return low - 1;

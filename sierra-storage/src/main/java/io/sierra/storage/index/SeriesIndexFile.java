@@ -127,7 +127,7 @@ final class SeriesIndexFile {
 
     private int count(long at) throws CorruptIndexException {
         int count = file.intAt(at + SeriesEntry.COUNT_OFFSET);
-        if (count < 1) throw file.corrupt("the entry at " + at + " has " + count + " numbers");
+        if (count < 1) throw file.corrupt("the entry at " + at + " has invalid count " + count);
         return count;
     }
 
@@ -140,7 +140,7 @@ final class SeriesIndexFile {
         IndexFileId id = file.header().id();
         int segment = FrameLocation.segmentNumber(lastLocation(at));
         if (segment < id.firstSegment() || segment > id.lastSegment()) {
-            throw file.corrupt("the entry at " + at + " names segment " + segment);
+            throw file.corrupt("the entry at " + at + " has invalid segment " + segment);
         }
         return segment;
     }
@@ -150,7 +150,7 @@ final class SeriesIndexFile {
         if (index == count - 1) return (int) lastLocation(at);
         long posting = file.longAt(at + SeriesEntry.FIRST_POSTING_OFFSET) + index;
         if (posting < 0 || posting >= file.header().postingCount()) {
-            throw file.corrupt("the entry at " + at + " has a posting " + posting);
+            throw file.corrupt("the entry at " + at + " has invalid posting " + posting);
         }
         return file.getInt(file.header().postingsOffset() + posting * Integer.BYTES);
     }

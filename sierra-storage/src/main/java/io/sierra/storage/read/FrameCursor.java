@@ -291,7 +291,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
     public FrameReader frame() {
         FrameReader reader = frame;
         if (reader == null) {
-            throw new IllegalStateException("the cursor stands nowhere");
+            throw new IllegalStateException("the cursor is not positioned on a frame");
         }
         return reader;
     }

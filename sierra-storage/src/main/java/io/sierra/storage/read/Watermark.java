@@ -21,7 +21,7 @@ public final class Watermark {
     /** Makes everything below {@code newEnd} visible. */
     public void advanceTo(long newEnd) {
         assert owner.isCurrentThread() : "a watermark has one writer";
-        assert newEnd >= end : "watermark would fall: " + end + " -> " + newEnd;
+        assert newEnd >= end : "watermark would decrease: " + end + " -> " + newEnd;
         end = newEnd;
     }
 
