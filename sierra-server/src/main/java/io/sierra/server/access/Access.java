@@ -17,33 +17,33 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** State about users that the connections of a server share. */
+/** The authentication and authorization state that all connections of a server share. */
 public final class Access implements AutoCloseable {
-    /** Longest time that a client waits for the users to be known. */
+    /** Timeout for a client that waits for the user accounts to load. */
     public static final long PATIENCE_MILLIS = 10_000;
 
-    /** Error after that time. */
+    /** Error reply for a client that has waited {@link #PATIENCE_MILLIS} for the user accounts. */
     public static final String UNKNOWN_USERS =
             "TRYAGAIN this node has not loaded the user accounts yet; nothing was done, try again";
 
     private static final Logger LOG = LoggerFactory.getLogger(Access.class);
 
-    private static final List<String> HARMLESS =
+    private static final List<String> PRE_LOAD_RULES =
             List.of("+@connection", "-@dangerous", "+info", "+role", "+cluster", "+time");
 
     private final boolean isProtected;
     private final CommandCatalog commands;
 
-    /** Commands that anybody may run while the users are not known. */
-    private final CommandRights harmless;
+    /** Commands that any client may run before the user accounts are loaded. */
+    private final CommandRights preLoadPermissions;
 
     private final Accounts accounts;
     private final Logins logins;
     private final HiddenStreams hidden = new HiddenStreams();
     private final UserStore store;
 
-    /** The same as {@link #store} if users are in the store of the node. */
-    private final @Nullable StoredUsers stored;
+    /** The same object as {@link #store}, or null if the users come from a file. */
+    private final @Nullable StreamUserStore stored;
 
     private final Node node;
 
@@ -51,11 +51,11 @@ public final class Access implements AutoCloseable {
         this.node = node;
         isProtected = options.isProtected();
         commands = new CommandCatalog(table);
-        harmless = harmlessOf(commands);
-        accounts = new Accounts(User.everybody(commands));
+        preLoadPermissions = preLoadPermissionsOf(commands);
+        accounts = new Accounts(User.initialDefault(commands));
         if (options.usersFile() == null) {
             stored =
-                    new StoredUsers(
+                    new StreamUserStore(
                             node,
                             commands,
                             accounts,
@@ -64,41 +64,44 @@ public final class Access implements AutoCloseable {
             store = stored;
         } else {
             stored = null;
-            store = new FileUsers(options.usersFile(), commands, accounts);
+            store = new FileUserStore(options.usersFile(), commands, accounts);
         }
         logins = new Logins(accounts);
     }
 
     /**
-     * The users of a node.
+     * Opens the user accounts of a node.
      *
-     * @throws IOException if their file cannot be read or understood; its message says where
+     * @throws IOException if the users file cannot be read or parsed; the message gives the
+     *     location
      */
     public static Access open(Node node, AccessOptions options, CommandTable table)
             throws IOException {
         return new Access(node, options, table);
     }
 
-    private static CommandRights harmlessOf(CommandCatalog commands) {
-        CommandRights rights = CommandRights.NONE;
-        for (String rule : HARMLESS) {
-            rights = Objects.requireNonNull(rights.with(rule, commands), rule);
+    private static CommandRights preLoadPermissionsOf(CommandCatalog commands) {
+        CommandRights permissions = CommandRights.NONE;
+        for (String rule : PRE_LOAD_RULES) {
+            permissions = Objects.requireNonNull(permissions.with(rule, commands), rule);
         }
-        return rights;
+        return permissions;
     }
 
-    /** Whether this is the stream of the users, whose events may contain passwords. */
+    /** Returns true for the {@code $users} stream, whose events may contain passwords. */
     public static boolean isStreamOfUsers(byte[] streamId) {
-        return Arrays.equals(streamId, StoredUsers.STREAM.utf8());
+        return Arrays.equals(streamId, StreamUserStore.STREAM.utf8());
     }
 
-    /** Filter for the events of that stream. For one thread at a time. */
+    /**
+     * Returns a filter that matches the events of {@code $users}. The filter is not thread-safe.
+     */
     public static EventFilter eventsOfUsers() {
         StreamNameBuffer name = new StreamNameBuffer();
-        return name::isOfUsers;
+        return name::isUsersStream;
     }
 
-    /** Logs a warning if everybody who reaches {@code address} may do everything. */
+    /** Logs a warning if every client that can reach {@code address} has full access. */
     public void warnOfOpenDoor(InetAddress address) {
         if (!isProtected && !address.isLoopbackAddress() && accounts.everybody().user().isOpen()) {
             LOG.warn(
@@ -107,44 +110,46 @@ public final class Access implements AutoCloseable {
         }
     }
 
-    /** Commands that users can have rights to. */
+    /** Returns the commands that ACL rules can allow or deny. */
     public CommandCatalog commands() {
         return commands;
     }
 
-    /** Accounts that can log in. */
     public Accounts accounts() {
         return accounts;
     }
 
-    /** Checks passwords. */
+    /** Returns the password verifier. */
     public Logins logins() {
         return logins;
     }
 
-    /** Replaces streams that a user may not see. */
+    /** Returns the mapper that makes unreadable streams appear not to exist. */
     public HiddenStreams hidden() {
         return hidden;
     }
 
-    /** Whether the users are known; until then nobody may read or append events. */
+    /** Returns true once the accounts are loaded. Until then, no client may read or append. */
     public boolean areUsersKnown() {
-        return stored == null || stored.areKnown();
-    }
-
-    /** Whether a command reveals and changes no data, so that it need not wait for the users. */
-    public boolean isHarmless(String command) {
-        return harmless.allow(command);
-    }
-
-    /** Waits until the users are known; returns whether they are. Not for event loops. */
-    public boolean awaitUsers(long millis) {
-        return stored == null || stored.awaitKnown(millis);
+        return stored == null || stored.isLoaded();
     }
 
     /**
-     * Whether a client may do without a login what local clients may do without. A client is local
-     * if its address is the server's.
+     * Returns true if a command neither reads nor changes data, so it may run before the user
+     * accounts are loaded.
+     */
+    public boolean isHarmless(String command) {
+        return preLoadPermissions.allows(command);
+    }
+
+    /** Blocks until the accounts are loaded; returns false on timeout. Not for event loops. */
+    public boolean awaitUsers(long millis) {
+        return stored == null || stored.awaitLoaded(millis);
+    }
+
+    /**
+     * Returns true if protected mode lets a client work without a login: the mode is off, or the
+     * client connects from a loopback address or from the server's own address.
      */
     public boolean trusts(@Nullable SocketAddress client, @Nullable SocketAddress server) {
         return !isProtected
@@ -155,9 +160,9 @@ public final class Access implements AutoCloseable {
     }
 
     /**
-     * Changes a user by rules, or creates the user. May wait for the disk.
+     * Applies ACL rules to a user, and creates the user if necessary. May block on disk I/O.
      *
-     * @throws RuleException if nothing was done; says why
+     * @throws RuleException if the change was rejected
      */
     public void change(String name, List<byte[]> rules) throws RuleException {
         if (name.isEmpty() || name.chars().anyMatch(c -> c <= ' ' || c == 0x7f)) {
@@ -167,10 +172,10 @@ public final class Access implements AutoCloseable {
     }
 
     /**
-     * Deletes a user. May wait for the disk.
+     * Deletes a user. May block on disk I/O.
      *
-     * @return whether there was one
-     * @throws RuleException if nothing was done; says why
+     * @return true if the user existed
+     * @throws RuleException if the deletion was rejected
      */
     public boolean delete(String name) throws RuleException {
         if (name.equals(User.DEFAULT)) {
@@ -179,12 +184,12 @@ public final class Access implements AutoCloseable {
         return store.delete(name);
     }
 
-    /** Writes the file of users. */
+    /** Writes the users file ({@code ACL SAVE}). */
     public void save() throws RuleException, IOException {
         store.save();
     }
 
-    /** Reads the file of users again. */
+    /** Reloads the users file ({@code ACL LOAD}). */
     public void load() throws RuleException, IOException {
         store.load();
     }
@@ -196,8 +201,8 @@ public final class Access implements AutoCloseable {
     }
 
     /**
-     * Whether this is the name of the stream of the rules, and the store may have some. Until then
-     * programs of earlier releases go on with their stream of that name.
+     * Returns true if the stream is {@code $retention} and the store has retention enabled. Until
+     * then, applications written for earlier releases may keep using a stream of that name.
      */
     public boolean isTakenForRules(StreamId stream) {
         return stream.utf8()[0] == '$'

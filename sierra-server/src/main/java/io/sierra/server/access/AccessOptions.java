@@ -5,19 +5,20 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings for the authorization of clients.
+ * Authentication and authorization settings.
  *
- * @param password of the default user; null: as the users say, and without users none
- * @param usersFile file of the users; null: they are in the store
- * @param copyOfUsers copy of the users in the store, for the next start; null: none
- * @param isProtected whether clients of other machines have to log in even if nobody else has to
+ * @param password the default user's password; null to use the stored accounts, which by default
+ *     require no password
+ * @param usersFile the ACL file; null to keep the users in the store
+ * @param copyOfUsers a file that caches the stored users for the next startup; null for no cache
+ * @param isProtected true if remote clients must log in even when no password is set
  */
 public record AccessOptions(
         @Nullable String password,
         @Nullable Path usersFile,
         @Nullable Path copyOfUsers,
         boolean isProtected) {
-    /** Access for everybody, until there are users. */
+    /** Gives every client full access until users are defined. */
     public static final AccessOptions OPEN = new AccessOptions(null, null, null, false);
 
     byte @Nullable [] passwordBytes() {

@@ -4,41 +4,40 @@ import io.sierra.storage.concurrent.Published;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user that connections are logged in as. The rights can change at any time, which takes effect
- * at once on all of these connections. Any thread.
+ * A mutable reference to the {@link User} that connections are logged in as. A change of
+ * permissions takes effect immediately on all of these connections. Thread-safe.
  */
 public final class Account {
     private final String name;
-    @Published private volatile Rights rights;
+    @Published private volatile Permissions permissions;
 
-    /** A user, and the same again unless the user may do everything. */
-    private record Rights(User user, @Nullable User limits) {
-        Rights(User user) {
+    /** A user; {@code limits} is the same user, or null if the user is unrestricted. */
+    private record Permissions(User user, @Nullable User limits) {
+        Permissions(User user) {
             this(user, user.isUnlimited() ? null : user);
         }
     }
 
     Account(User user) {
         this.name = user.name();
-        this.rights = new Rights(user);
+        this.permissions = new Permissions(user);
     }
 
-    /** The name used to log in. */
     public String name() {
         return name;
     }
 
-    /** The user with the present rights. */
+    /** Returns the user with the current permissions. */
     public User user() {
-        return rights.user();
+        return permissions.user();
     }
 
-    /** The same, or null if the user may do everything, as on most servers. */
+    /** Returns the user if any restriction applies, or null if the user has full access. */
     public @Nullable User limits() {
-        return rights.limits();
+        return permissions.limits();
     }
 
     void change(User newUser) {
-        rights = new Rights(newUser);
+        permissions = new Permissions(newUser);
     }
 }

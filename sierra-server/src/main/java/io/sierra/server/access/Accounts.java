@@ -9,24 +9,24 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** All accounts that can log in. Any thread. */
+/** The registry of user accounts by name. Thread-safe. */
 public final class Accounts {
     private final Map<String, Account> accounts = new ConcurrentSkipListMap<>();
     private final Account everybody;
     @Published private volatile Consumer<Set<Account>> listener = _ -> {};
 
-    /** Begins with {@code defaultUser}, which always exists. */
+    /** Creates a registry with only {@code defaultUser}, which always exists. */
     Accounts(User defaultUser) {
         everybody = new Account(defaultUser);
         accounts.put(everybody.name(), everybody);
     }
 
-    /** The account of connections without a login, if it allows that. */
+    /** Returns the default account, which connections use before they log in. */
     public Account everybody() {
         return everybody;
     }
 
-    /** The account with this name; null if there is none. */
+    /** Returns the account with this name, or null. */
     public @Nullable Account find(String name) {
         return accounts.get(name);
     }
@@ -35,33 +35,33 @@ public final class Accounts {
         return accounts.values();
     }
 
-    /** Sets the one listener for accounts whose rights have changed or that are gone. */
+    /** Sets the only listener, which receives the accounts that were changed or deleted. */
     public void onChange(Consumer<Set<Account>> newListener) {
         listener = newListener;
     }
 
-    /** Whether somebody can still log in as {@code account}. */
+    /** Returns true if {@code account} has not been deleted. */
     public boolean has(Account account) {
         return accounts.get(account.name()) == account;
     }
 
     /**
-     * Replaces all users. The map is by name and contains the default user. Only the {@link
-     * UserStore} calls this, for one change at a time.
+     * Replaces all users. {@code users} is keyed by name and contains the default user. Only the
+     * {@link UserStore} calls this method, and never concurrently.
      */
     void replace(Map<String, User> users) {
         Set<Account> changed = new HashSet<>(accounts.values());
         changed.removeIf(account -> users.containsKey(account.name()));
-        for (Account gone : changed) {
-            accounts.remove(gone.name());
-            gone.change(User.blank(gone.name()));
+        for (Account deleted : changed) {
+            accounts.remove(deleted.name());
+            deleted.change(User.blank(deleted.name()));
         }
         for (User user : users.values()) {
             Account account = accounts.get(user.name());
             if (account == null) {
                 accounts.put(user.name(), new Account(user));
             } else {
-                if (!account.user().hasRightsOf(user)) {
+                if (!account.user().hasSamePermissionsAs(user)) {
                     changed.add(account);
                 }
                 account.change(user);

@@ -27,21 +27,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads for a user who may not see every stream. {@link HiddenStreams} has dealt with requests for
- * a single stream; this class skips events of hidden streams where events are read by id or by
- * partition.
+ * An event reader for a user who may not read every stream. Reads by event id or by partition skip
+ * the events of hidden streams. Reads of a single stream are not checked here, because {@link
+ * HiddenStreams} has already replaced the stream id.
  */
 public final class AuthorizedReader implements EventReader {
-    /** Hidden events in a row after which the read gives up its thread to others. */
-    private static final int PATIENCE_EVENTS = 10_000;
+    /** Consecutive hidden events after which a scan moves off the shared reader threads. */
+    private static final int MAX_INLINE_HIDDEN_EVENTS = 10_000;
 
-    /** Streams that are listed and checked together. */
+    /** Minimum page size when listing streams to filter. */
     private static final int MIN_LISTED = 1_000;
 
-    /** Pages of a stream list after which the read gives up its thread to others. */
-    private static final int PATIENCE_PAGES = 10;
+    /** Pages of streams after which a listing moves off the shared reader threads. */
+    private static final int MAX_INLINE_PAGES = 10;
 
-    /** Most pages of a stream list that are checked for one page of the result. */
+    /** Maximum number of unfiltered pages that are read for one page of results. */
     private static final int MAX_PAGES = 1_000;
 
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -55,12 +55,12 @@ public final class AuthorizedReader implements EventReader {
         this.user = user;
     }
 
-    /** Filter for the events that an account may see at the time of the check. */
+    /** Returns a filter that tests each event against the account's current permissions. */
     public static EventFilter filter(Account account) {
         StreamNameBuffer name = new StreamNameBuffer();
         return event -> {
             User limits = account.limits();
-            return limits == null || name.isSeenBy(limits, event);
+            return limits == null || name.isVisibleTo(limits, event);
         };
     }
 
@@ -75,8 +75,8 @@ public final class AuthorizedReader implements EventReader {
     }
 
     /**
-     * Looks up a second id, which does not exist, if the event is hidden. The answer then takes as
-     * long, and reports partitions that cannot be read just the same.
+     * If the event is hidden, also looks up a random id. The reply then takes as long as for a
+     * missing event, and reports unreadable partitions in the same way.
      */
     @Override
     public boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
@@ -87,7 +87,7 @@ public final class AuthorizedReader implements EventReader {
                         id,
                         hint,
                         event -> {
-                            isHidden[0] = !name.isSeenBy(user, event);
+                            isHidden[0] = !name.isVisibleTo(user, event);
                             return !isHidden[0] && visitor.onEvent(event);
                         });
         if (isFound && isHidden[0]) {
@@ -145,8 +145,8 @@ public final class AuthorizedReader implements EventReader {
     }
 
     /**
-     * Returns as many events as asked for, however many are skipped. After very many skipped ones
-     * the read begins again on a thread that nobody waits for.
+     * Returns {@code count} visible events, however many are hidden. After a long run of hidden
+     * events, the scan restarts on a dedicated thread.
      */
     @Override
     public long scanPartition(
@@ -164,16 +164,17 @@ public final class AuthorizedReader implements EventReader {
                     watermark,
                     new AuthorizedSearch(user, selection.text(), count, visitor));
         }
-        Scan scan = new Scan(count, visitor);
+        FilteredScan scan = new FilteredScan(count, visitor);
         long next =
                 reader.scanPartition(partitionId, range, Long.MAX_VALUE, watermark, scan::onEvent);
-        scan.requireEnd();
+        scan.throwIfAborted();
         return next;
     }
 
     /**
-     * Lists only names that begin like a pattern of the user. If many of them are hidden, the
-     * thread is given up to others, and in the end the request is refused as too broad.
+     * Lists only the streams under the literal prefixes of the user's patterns. If many streams
+     * there are hidden, the listing moves to a dedicated thread, and is finally rejected as too
+     * broad.
      */
     @Override
     public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
@@ -193,11 +194,11 @@ public final class AuthorizedReader implements EventReader {
                         .filter(stream -> user.sees(stream.streamId()))
                         .forEach(found::add);
                 hasMore = page.hasMore();
-                if (hasMore && ++pages > PATIENCE_PAGES) {
+                if (hasMore && ++pages > MAX_INLINE_PAGES) {
                     if (!found.isEmpty() && found.size() <= count) {
                         return new StreamPage(found, page.goesOnAfter());
                     }
-                    requirePatience(pages);
+                    checkScanBudget(pages);
                 }
                 rest = hasMore ? rest.after(page.goesOnAfter().orElseThrow().utf8()) : rest;
             }
@@ -206,30 +207,30 @@ public final class AuthorizedReader implements EventReader {
     }
 
     /**
-     * Subtracts the server's own streams from the total if the user may see all others. Otherwise
-     * the streams are counted one by one, and so are those with a prefix whose events are grouped.
+     * If the user may read all ordinary streams, subtracts {@code $users} from the total.
+     * Otherwise, or if a prefix is combined with grouping, counts stream by stream.
      */
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
         if (!LongRead.hasOwnThread()) {
-            throw new ElsewhereException(); // the check of many streams may take long
+            throw new ElsewhereException(); // checking many streams may be slow
         }
         if ((prefix.length > 0 && by != EventGrouping.NONE) || !user.seesEveryStream()) {
             return EventReader.super.countEvents(prefix, by, watermarks);
         }
-        byte[] hidden = StoredUsers.STREAM.utf8();
+        byte[] hidden = StreamUserStore.STREAM.utf8();
         EventTally tally = new EventTally();
         tally.add(reader.countEvents(prefix, by, watermarks));
         if (prefix.length <= hidden.length
                 && Arrays.equals(prefix, 0, prefix.length, hidden, 0, prefix.length)) {
             tally.subtract(reader.countEvents(hidden, by, watermarks));
-            tally.add(EventReader.super.countEvents(hidden, by, watermarks)); // that begin like it
+            tally.add(EventReader.super.countEvents(hidden, by, watermarks)); // re-add the visible
         }
         return tally.counts();
     }
 
-    private static void requirePatience(int pages) throws IOException {
+    private static void checkScanBudget(int pages) throws IOException {
         if (pages > MAX_PAGES) {
             throw new IOException(
                     "too many streams had to be scanned: narrow the search with PREFIX");
@@ -239,38 +240,39 @@ public final class AuthorizedReader implements EventReader {
         }
     }
 
-    private final class Scan {
+    private final class FilteredScan {
         private final StreamNameBuffer name = new StreamNameBuffer();
         private final EventVisitor visitor;
         private final boolean hasOwnThread = LongRead.hasOwnThread();
-        private boolean hasGivenUp;
-        private long missing;
-        private long hiddenInRow;
+        private boolean isAborted;
+        private long remaining;
+        private long consecutiveHidden;
 
-        Scan(long count, EventVisitor visitor) {
-            this.missing = count;
+        FilteredScan(long count, EventVisitor visitor) {
+            this.remaining = count;
             this.visitor = visitor;
         }
 
-        /** Throws if the scan has given up. */
-        void requireEnd() throws IOException {
-            if (hasGivenUp) {
+        /** Throws if the scan stopped early because of too many hidden events. */
+        void throwIfAborted() throws IOException {
+            if (isAborted) {
                 LongRead.requireWanted();
                 throw new ElsewhereException();
             }
         }
 
         boolean onEvent(EventView event) {
-            if (!name.isSeenBy(user, event)) {
-                hiddenInRow++;
-                hasGivenUp =
-                        hiddenInRow >= PATIENCE_EVENTS && (!hasOwnThread || LongRead.isAbandoned());
-                return !hasGivenUp;
+            if (!name.isVisibleTo(user, event)) {
+                consecutiveHidden++;
+                isAborted =
+                        consecutiveHidden >= MAX_INLINE_HIDDEN_EVENTS
+                                && (!hasOwnThread || LongRead.isAbandoned());
+                return !isAborted;
             }
-            hiddenInRow = 0;
-            boolean goesOn = visitor.onEvent(event);
-            missing--;
-            return goesOn && missing > 0;
+            consecutiveHidden = 0;
+            boolean wantsMore = visitor.onEvent(event);
+            remaining--;
+            return wantsMore && remaining > 0;
         }
     }
 }

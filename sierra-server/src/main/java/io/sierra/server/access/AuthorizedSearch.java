@@ -6,32 +6,32 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.TextSearch;
 
 /**
- * Searches one page of a partition, in the events that a user may see. Hidden events are never
- * searched: where the page ends, or how long it takes, would tell what they contain.
+ * Searches the visible events in one page of a partition for a text. Hidden events are never
+ * searched, because the page's end or the search time would reveal their contents.
  */
 final class AuthorizedSearch implements EventVisitor {
     private final StreamNameBuffer name = new StreamNameBuffer();
     private final User user;
     private final TextSearch search;
     private final EventVisitor visitor;
-    private long missing;
-    private long unseen = ScanRange.MAX_LOOKED_AT;
+    private long remaining;
+    private long scanBudget = ScanRange.MAX_LOOKED_AT;
 
-    /** A search that passes on so many events with the text at most. */
+    /** Creates a search that passes at most {@code count} matching events to the visitor. */
     AuthorizedSearch(User user, String text, long count, EventVisitor visitor) {
         this.user = user;
         this.search = new TextSearch(text);
-        this.missing = count;
+        this.remaining = count;
         this.visitor = visitor;
     }
 
     @Override
     public boolean onEvent(EventView event) {
-        boolean isSeen = name.isSeenBy(user, event);
-        unseen -= isSeen ? TextSearch.costOf(event) : 1;
-        if (isSeen && search.isIn(event) && (!visitor.onEvent(event) || --missing == 0)) {
+        boolean isVisible = name.isVisibleTo(user, event);
+        scanBudget -= isVisible ? TextSearch.costOf(event) : 1;
+        if (isVisible && search.isIn(event) && (!visitor.onEvent(event) || --remaining == 0)) {
             return false;
         }
-        return unseen > 0;
+        return scanBudget > 0;
     }
 }

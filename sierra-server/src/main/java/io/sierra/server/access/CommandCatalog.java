@@ -12,20 +12,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that a user may be allowed to run, by name and category. The categories are those of
- * {@code commands.json}. Subcommands are allowed one by one.
+ * The commands that ACL rules can name, indexed by name and by the categories in {@code
+ * commands.json}. Each subcommand has its own permission.
  */
 public final class CommandCatalog {
     static final String ALL = "@all";
 
-    /** Commands by name or category, in lower case. */
+    /** Maps a lower-case command name or category to the commands that it covers. */
     private final Map<String, Set<String>> commands = new TreeMap<>();
 
     public CommandCatalog(CommandTable table) {
         for (CommandSpec command : table.all()) {
             List<CommandSpec> parts = new ArrayList<>(command.withSubcommands());
             if (parts.size() > 1 && command.arity() < -1) {
-                parts.removeFirst(); // useless without a subcommand
+                parts.removeFirst(); // the command cannot run without a subcommand
             }
             for (CommandSpec part : parts) {
                 add(command.name(), part.name());
@@ -41,14 +41,14 @@ public final class CommandCatalog {
     }
 
     /**
-     * Commands that a word of a rule stands for: {@code get}, {@code client}, {@code client|list}
-     * or {@code @read}, in upper or lower case. Null if there are none.
+     * Returns the commands that a name such as {@code get}, {@code client}, {@code client|list} or
+     * {@code @read} covers, ignoring case, or null if the name is unknown.
      */
     @Nullable Set<String> named(String word) {
         return commands.get(word.toLowerCase(Locale.ROOT));
     }
 
-    /** The names of all categories but {@code all}, without their {@code @}, sorted. */
+    /** Returns the sorted category names except {@code all}, without the leading {@code @}. */
     public List<String> categories() {
         return commands.keySet().stream()
                 .filter(word -> word.startsWith("@") && !word.equals(ALL))
@@ -56,7 +56,7 @@ public final class CommandCatalog {
                 .toList();
     }
 
-    /** The commands of a category, which is named without its {@code @}; null if there is none. */
+    /** Returns the commands of a category (given without {@code @}), or null if it is unknown. */
     public @Nullable Set<String> inCategory(String category) {
         return named("@" + category);
     }

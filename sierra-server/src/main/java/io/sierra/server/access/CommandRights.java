@@ -8,8 +8,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that a user may run. Rules apply in their order, as in Redis: {@code +@all -@admin}
- * allows everything but administration.
+ * The commands that a user may run. ACL rules apply from left to right, as in Redis: {@code +@all
+ * -@admin} allows everything except administration.
  */
 final class CommandRights {
     private static final String EVERYTHING = "+" + CommandCatalog.ALL;
@@ -36,9 +36,9 @@ final class CommandRights {
     }
 
     /**
-     * Returns these rights with one more rule.
+     * Returns these permissions with one more ACL rule applied.
      *
-     * @param rule begins with a plus or a minus
+     * @param rule begins with {@code +} or {@code -}
      * @return null if there is no such command or category
      */
     @Nullable CommandRights with(String rule, CommandCatalog catalog) {
@@ -64,19 +64,19 @@ final class CommandRights {
     }
 
     /**
-     * Whether a command may be run.
+     * Returns true if the command is allowed.
      *
-     * @param name in lower case; a subcommand is {@code client|list}
+     * @param name in lower case; a subcommand is written as {@code client|list}
      */
-    boolean allow(String name) {
+    boolean allows(String name) {
         return allowed.contains(name);
     }
 
-    boolean areEverything() {
+    boolean allowsEverything() {
         return isEverything;
     }
 
-    /** The rules that give these rights, separated by spaces. */
+    /** Returns the ACL rules that grant these permissions, separated by spaces. */
     String text() {
         return String.join(" ", rules);
     }

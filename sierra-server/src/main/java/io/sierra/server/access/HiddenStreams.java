@@ -10,12 +10,12 @@ import io.sierra.protocol.id.StreamId;
 import java.util.List;
 
 /**
- * Replaces streams that a user may not see by streams that do not exist. The command then runs as
- * for everybody: in the same partition, with the same errors, in the same time. The names cannot be
- * guessed, so nobody can have such a stream.
+ * Replaces the id of a stream that a user may not read with the id of a stream that does not exist.
+ * The command then runs normally, with the same partition, errors and timing. The replacement ids
+ * cannot be guessed, so no client can create such a stream.
  */
 public final class HiddenStreams {
-    /** The poll as it is carried out for {@code user}. */
+    /** Returns the poll with the streams that {@code user} may not read replaced. */
     public Poll seenBy(User user, Poll command) {
         return switch (command) {
             case ReadStreams(var streams, var count, var blockMillis) ->
@@ -24,7 +24,7 @@ public final class HiddenStreams {
         };
     }
 
-    /** The subscription as it is made for {@code user}. */
+    /** Returns the subscription with the streams that {@code user} may not read replaced. */
     public Subscribe seenBy(User user, Subscribe command) {
         return switch (command) {
             case SubscribeStreams(var streams, var window, var options) ->
@@ -43,13 +43,13 @@ public final class HiddenStreams {
                 .toList();
     }
 
-    /** The stream, or one that does not exist if the user may not see it. */
+    /** Returns {@code stream} if the user may read it, or else the id of a nonexistent stream. */
     public StreamId seenBy(User user, StreamId stream) {
-        return user.sees(stream.utf8(), stream.lengthBytes()) ? stream : standIn(stream);
+        return user.sees(stream.utf8(), stream.lengthBytes()) ? stream : replacementFor(stream);
     }
 
-    /** Returns the same replacement each time for the same stream. */
-    private static StreamId standIn(StreamId stream) {
+    /** Always returns the same replacement for the same stream. */
+    private static StreamId replacementFor(StreamId stream) {
         return StreamId.of(KeyedHash.of(stream.utf8()));
     }
 

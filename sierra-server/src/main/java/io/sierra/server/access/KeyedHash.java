@@ -6,7 +6,7 @@ import java.util.HexFormat;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** A hash that only this process can compute: its key is drawn at first use and never leaves it. */
+/** An HMAC that only this process can compute: the random key never leaves memory. */
 final class KeyedHash {
     private static final String ALGORITHM = "HmacSHA256";
     private static final SecretKeySpec KEY = newKey();

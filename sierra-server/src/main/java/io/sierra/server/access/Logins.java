@@ -18,63 +18,64 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks passwords. Their hashes are slow on purpose, so one thread computes them in turn. Results
- * are remembered in a form that means nothing outside of this process. Clients that connect again
- * and again are let in at once, and a client that repeats an old password does not use up the
- * guesses of others at its address.
+ * Verifies passwords. Password hashes are deliberately slow, so a single thread computes them one
+ * at a time. Results are cached under a {@link KeyedHash}, which is useless outside this process. A
+ * client that reconnects often therefore logs in immediately, and a client that repeats an old
+ * password does not use up the attempts of other clients at its address.
  */
 public final class Logins implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
 
-    private static final String WRONG = "wrong username or password, or the user is disabled";
+    private static final String WRONG_CREDENTIALS =
+            "wrong username or password, or the user is disabled";
 
-    /** Longest part of a wrong name that the log shows. */
+    /** Maximum length of a rejected user name in the log. */
     private static final int MAX_LOGGED_NAME = 64;
 
-    /** Pause between log entries of refusals without a check, which could fill the disk. */
-    private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Minimum interval between log lines for unverified rejections, which could fill the disk. */
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Most right passwords, and most wrong guesses, to remember; then all are forgotten. */
-    private static final int MAX_REMEMBERED = 10_000;
+    /** Size at which each of the two result caches is cleared. */
+    private static final int MAX_CACHE_SIZE = 10_000;
 
     private final Accounts accounts;
-    private final LoginPace pace = new LoginPace(System::nanoTime);
+    private final LoginRateLimiter rateLimiter = new LoginRateLimiter(System::nanoTime);
 
-    /** Mark of the right password, by the text of its slow hash. */
-    private final Map<String, String> right = new ConcurrentHashMap<>();
+    /** Maps the text of a stored hash to the fingerprint of the password that matched it. */
+    private final Map<String, String> acceptedCache = new ConcurrentHashMap<>();
 
-    /** Passwords of the user that a guess did not match, by guess. */
-    private final Map<String, List<PasswordHash>> wrong = new ConcurrentHashMap<>();
+    /** Maps a failed attempt to the stored hashes that it did not match. */
+    private final Map<String, List<PasswordHash>> rejectedCache = new ConcurrentHashMap<>();
 
-    /** Results of the checks under way, by guess. */
-    private final Map<String, CompletableFuture<Boolean>> underWay = new ConcurrentHashMap<>();
+    /** Verifications in flight, by attempt. */
+    private final Map<String, CompletableFuture<Boolean>> inFlight = new ConcurrentHashMap<>();
 
-    private final ScheduledThreadPoolExecutor thread;
+    private final ScheduledThreadPoolExecutor hashExecutor;
 
-    /** Earliest time to log the next refusal without a check. */
+    /** Earliest time at which the next unverified rejection may be logged. */
     private final AtomicLong nextLogNanos = new AtomicLong(System.nanoTime());
 
     public sealed interface Outcome {
         /** The client is logged in as this account. */
         record LoggedIn(Account account) implements Outcome {}
 
-        /** Wrong name or password, or the user is off. */
+        /** The name or password is wrong, or the user is disabled. */
         record Refused() implements Outcome {}
 
-        /** The guess was not checked: too many wrong ones came from this address. */
+        /** The password was not verified, because the address has too many failed attempts. */
         record TooMany() implements Outcome {}
     }
 
     Logins(Accounts accounts) {
         this.accounts = accounts;
-        thread =
+        hashExecutor =
                 new ScheduledThreadPoolExecutor(
                         1, Thread.ofPlatform().daemon().name("sierra-login").factory());
     }
 
     /**
-     * Checks a login and gives {@code receiver} the result: at once if that takes little work,
-     * otherwise later on another thread.
+     * Verifies a login and passes the outcome to {@code receiver}: immediately if no hashing is
+     * needed, otherwise later on another thread.
      */
     public void check(
             InetAddress address, String name, byte[] password, Consumer<Outcome> receiver) {
@@ -83,86 +84,89 @@ public final class Logins implements AutoCloseable {
             receiver.accept(new Outcome.LoggedIn(account));
             return;
         }
-        String guesser = LoginPace.guesser(address, account == null ? "" : name);
-        String mark = KeyedHash.of(password);
+        String clientKey = LoginRateLimiter.clientKey(address, account == null ? "" : name);
+        String fingerprint = KeyedHash.of(password);
         List<PasswordHash> passwords = passwordsOf(account);
-        if (!pace.isBusy(guesser) && account != null && isKnown(passwords, mark)) {
+        if (!rateLimiter.isThrottled(clientKey)
+                && account != null
+                && isCachedAsCorrect(passwords, fingerprint)) {
             receiver.accept(new Outcome.LoggedIn(account));
             return;
         }
-        // A hundred connections of one program are one guess. The guess contains the name as well:
-        // otherwise a quick answer would reveal which names do not exist.
-        String guess = String.join(" ", guesser, KeyedHash.of(name.getBytes(UTF_8)), mark);
-        if (passwords.equals(wrong.get(guess))) {
-            logNowAndThen(address, name, "same wrong password as in an earlier attempt");
+        // Identical logins from many connections count as one attempt. The key includes the user
+        // name, because otherwise a quick reply would reveal which names do not exist.
+        String attempt =
+                String.join(" ", clientKey, KeyedHash.of(name.getBytes(UTF_8)), fingerprint);
+        if (passwords.equals(rejectedCache.get(attempt))) {
+            logRateLimited(address, name, "same wrong password as in an earlier attempt");
             receiver.accept(new Outcome.Refused());
             return;
         }
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        CompletableFuture<Boolean> earlier = underWay.putIfAbsent(guess, answer);
-        if (earlier == null && !begin(guess, guesser, account, password, mark, answer)) {
-            logNowAndThen(
+        CompletableFuture<Boolean> earlier = inFlight.putIfAbsent(attempt, answer);
+        if (earlier == null && !begin(attempt, clientKey, account, password, fingerprint, answer)) {
+            logRateLimited(
                     address, name, "too many login attempts, so the password was not checked");
             receiver.accept(new Outcome.TooMany());
             return;
         }
         var _ =
                 (earlier == null ? answer : earlier)
-                        .thenAccept(isRight -> {
-                            if (isRight && account != null) {
+                        .thenAccept(isCorrect -> {
+                            if (isCorrect && account != null) {
                                 receiver.accept(new Outcome.LoggedIn(account));
                             } else {
-                                logRefusal(address, name, WRONG);
+                                logRejection(address, name, WRONG_CREDENTIALS);
                                 receiver.accept(new Outcome.Refused());
                             }
                         });
     }
 
-    /** Starts the check of a guess; false if it is refused. */
+    /** Schedules the verification of an attempt; returns false if the rate limit rejects it. */
     private boolean begin(
-            String guess,
-            String guesser,
+            String attempt,
+            String clientKey,
             @Nullable Account account,
             byte[] password,
-            String mark,
+            String fingerprint,
             CompletableFuture<Boolean> answer) {
-        long waitNanos = pace.begin(guesser);
-        if (waitNanos == LoginPace.REFUSED) {
-            underWay.remove(guess);
+        long waitNanos = rateLimiter.begin(clientKey);
+        if (waitNanos == LoginRateLimiter.REFUSED) {
+            inFlight.remove(attempt);
             answer.complete(false);
             return false;
         }
         Runnable work =
                 () -> {
-                    boolean isRight = tryPassword(account, password, mark, guess);
-                    underWay.remove(guess);
-                    if (isRight) {
-                        pace.forgive(guesser);
+                    boolean isCorrect = tryPassword(account, password, fingerprint, attempt);
+                    inFlight.remove(attempt);
+                    if (isCorrect) {
+                        rateLimiter.refund(clientKey);
                     }
-                    answer.complete(isRight);
+                    answer.complete(isCorrect);
                 };
-        var _ = thread.schedule(work, waitNanos, TimeUnit.NANOSECONDS);
+        var _ = hashExecutor.schedule(work, waitNanos, TimeUnit.NANOSECONDS);
         return true;
     }
 
-    private void logNowAndThen(InetAddress address, String name, String why) {
+    private void logRateLimited(InetAddress address, String name, String reason) {
         long now = System.nanoTime();
         long next = nextLogNanos.get();
-        if (now - next >= 0 && nextLogNanos.compareAndSet(next, now + LOG_PAUSE_NANOS)) {
-            logRefusal(address, name, why);
+        if (now - next >= 0 && nextLogNanos.compareAndSet(next, now + LOG_INTERVAL_NANOS)) {
+            logRejection(address, name, reason);
         }
     }
 
-    /** Passwords that let the user in now: none if the user is off or does not exist. */
+    /** Returns the user's password hashes, or none if the user is disabled or does not exist. */
     private static List<PasswordHash> passwordsOf(@Nullable Account account) {
         User user = account == null ? null : account.user();
         return user != null && user.isOn() ? user.passwords() : List.of();
     }
 
-    private boolean isKnown(List<PasswordHash> passwords, String mark) {
-        byte[] bytes = mark.getBytes(StandardCharsets.US_ASCII);
+    private boolean isCachedAsCorrect(List<PasswordHash> passwords, String fingerprint) {
+        byte[] bytes = fingerprint.getBytes(StandardCharsets.US_ASCII);
         for (PasswordHash hash : passwords) {
-            String known = right.get(hash.text());
+            String known = acceptedCache.get(hash.text());
             if (known != null
                     && MessageDigest.isEqual(known.getBytes(StandardCharsets.US_ASCII), bytes)) {
                 return true;
@@ -171,51 +175,55 @@ public final class Logins implements AutoCloseable {
         return false;
     }
 
-    /** Catches all failures: a defect must not leave a client without an answer. */
+    /** Verifies a password. Catches runtime exceptions, so that the client always gets a reply. */
     private boolean tryPassword(
-            @Nullable Account account, byte[] password, String mark, String guess) {
+            @Nullable Account account, byte[] password, String fingerprint, String attempt) {
         try {
             List<PasswordHash> passwords = passwordsOf(account);
-            if (isRight(passwords, password, mark)) {
+            if (isCorrect(passwords, password, fingerprint)) {
                 return true;
             }
-            remember(wrong, guess, passwords);
+            cache(rejectedCache, attempt, passwords);
         } catch (RuntimeException e) {
             LOG.error("password verification failed with an internal error", e);
         }
         return false;
     }
 
-    private boolean isRight(List<PasswordHash> passwords, byte[] password, String mark) {
-        if (isKnown(passwords, mark)) {
+    private boolean isCorrect(List<PasswordHash> passwords, byte[] password, String fingerprint) {
+        if (isCachedAsCorrect(passwords, fingerprint)) {
             return true;
         }
         for (PasswordHash hash : passwords) {
-            if (hash.isOf(password)) {
-                remember(right, hash.text(), mark);
+            if (hash.matches(password)) {
+                cache(acceptedCache, hash.text(), fingerprint);
                 return true;
             }
         }
-        boolean tookLong = passwords.stream().anyMatch(PasswordHash.Slow.class::isInstance);
+        boolean tookLong = passwords.stream().anyMatch(PasswordHash.Pbkdf2.class::isInstance);
         if (!tookLong) { // response times must not reveal which users exist
             var _ = PasswordHash.of(password);
         }
         return false;
     }
 
-    private static <T> void remember(Map<String, T> results, String key, T value) {
-        if (results.size() >= MAX_REMEMBERED) {
+    private static <T> void cache(Map<String, T> results, String key, T value) {
+        if (results.size() >= MAX_CACHE_SIZE) {
             results.clear();
         }
         results.put(key, value);
     }
 
-    private static void logRefusal(InetAddress address, String name, String why) {
-        LOG.warn("login of '{}' from {} rejected: {}", shown(name), address.getHostAddress(), why);
+    private static void logRejection(InetAddress address, String name, String reason) {
+        LOG.warn(
+                "login of '{}' from {} rejected: {}",
+                sanitize(name),
+                address.getHostAddress(),
+                reason);
     }
 
-    /** Returns the name as one line, whatever the client has sent. */
-    private static String shown(String name) {
+    /** Makes a client-supplied name safe to log: printable ASCII of bounded length. */
+    private static String sanitize(String name) {
         String plain = name.replaceAll("[^\\x20-\\x7e]", "?");
         return plain.length() > MAX_LOGGED_NAME
                 ? plain.substring(0, MAX_LOGGED_NAME) + "..."
@@ -224,6 +232,6 @@ public final class Logins implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        hashExecutor.shutdownNow();
     }
 }

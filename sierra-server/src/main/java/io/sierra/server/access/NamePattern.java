@@ -3,14 +3,14 @@ package io.sierra.server.access;
 import io.sierra.server.text.GlobPattern;
 
 /**
- * Pattern for names of streams or channels, and the access that it gives.
+ * A glob pattern for stream or channel names, and the access that the pattern grants.
  *
- * @param text as in a rule after its sign
+ * @param text the pattern without the prefix of its ACL rule
  */
 record NamePattern(String text, GlobPattern names, boolean isForReading, boolean isForWriting) {
     private static final String ANY = "*";
 
-    /** Every name, with every access. */
+    /** Grants read and write access to every name. */
     static final NamePattern ALL = of(ANY, /* isForReading= */ true, /* isForWriting= */ true);
 
     static NamePattern of(String text, boolean isForReading, boolean isForWriting) {
@@ -21,12 +21,12 @@ record NamePattern(String text, GlobPattern names, boolean isForReading, boolean
         return isAny() && isForReading && isForWriting;
     }
 
-    /** Whether the pattern matches every name. */
+    /** Returns true if the pattern matches every name. */
     boolean isAny() {
         return text.equals(ANY);
     }
 
-    /** Compares no fields that follow from the text. */
+    /** Ignores {@code names}, which is compiled from {@code text}. */
     @Override
     public boolean equals(Object other) {
         return other instanceof NamePattern that
@@ -40,7 +40,7 @@ record NamePattern(String text, GlobPattern names, boolean isForReading, boolean
         return text.hashCode();
     }
 
-    /** The rule for streams: {@code ~order-*}, {@code %R~order-*}. */
+    /** Formats this pattern as an ACL rule for streams: {@code ~order-*}, {@code %R~order-*}. */
     String streamRule() {
         if (isForReading && isForWriting) {
             return "~" + text;

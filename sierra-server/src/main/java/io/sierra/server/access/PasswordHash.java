@@ -12,39 +12,39 @@ import org.jspecify.annotations.Nullable;
 
 /** The stored form of a password. Hashes with the same text are equal. */
 sealed interface PasswordHash {
-    /** The text after the {@code #} of a rule. */
+    /** Returns the hash as it appears after {@code #} in an ACL rule. */
     String text();
 
-    /** Whether this is the hash of {@code password}. */
-    boolean isOf(byte[] password);
+    /** Returns true if this is the hash of {@code password}. */
+    boolean matches(byte[] password);
 
-    /** Hashes a new password. Takes as long as {@link Slow#isOf}: not for event loops. */
+    /** Hashes a new password. Deliberately slow, so not for event loops. */
     static PasswordHash of(byte[] password) {
-        return Slow.of(password);
+        return Pbkdf2.of(password);
     }
 
-    /** The hash with this text; null if there is none. */
+    /** Parses the text of a hash; returns null if the text is malformed. */
     static @Nullable PasswordHash parse(String text) {
-        return text.startsWith(Slow.PREFIX) ? Slow.parse(text) : Quick.parse(text);
+        return text.startsWith(Pbkdf2.PREFIX) ? Pbkdf2.parse(text) : Sha256.parse(text);
     }
 
     /**
-     * SHA-256 as in Redis, of which a graphics card tries billions in a second. It is read for the
-     * sake of existing files, and not used for passwords that are stored.
+     * Unsalted SHA-256 as in Redis, which a GPU can try billions of times per second. Accepted in
+     * existing ACL files, but never used to store a new password.
      */
-    record Quick(String text) implements PasswordHash {
+    record Sha256(String text) implements PasswordHash {
         private static final int LENGTH = 64;
 
-        static Quick of(byte[] password) {
-            return new Quick(HexFormat.of().formatHex(sha256(password)));
+        static Sha256 of(byte[] password) {
+            return new Sha256(HexFormat.of().formatHex(sha256(password)));
         }
 
-        static @Nullable Quick parse(String text) {
-            return text.length() == LENGTH && text.matches("[0-9a-f]+") ? new Quick(text) : null;
+        static @Nullable Sha256 parse(String text) {
+            return text.length() == LENGTH && text.matches("[0-9a-f]+") ? new Sha256(text) : null;
         }
 
         @Override
-        public boolean isOf(byte[] password) {
+        public boolean matches(byte[] password) {
             return MessageDigest.isEqual(sha256(password), HexFormat.of().parseHex(text));
         }
 
@@ -58,11 +58,11 @@ sealed interface PasswordHash {
         }
     }
 
-    /** PBKDF2 with HMAC-SHA-512: {@code pbkdf2:<iterations>:<salt>:<key>}, both in hexadecimal. */
-    record Slow(String text) implements PasswordHash {
+    /** PBKDF2 with HMAC-SHA-512: {@code pbkdf2:<iterations>:<hex salt>:<hex key>}. */
+    record Pbkdf2(String text) implements PasswordHash {
         private static final String PREFIX = "pbkdf2:";
 
-        /** The number that OWASP recommends; takes about a fifth of a second. */
+        /** The iteration count that OWASP recommends; takes about 0.2 seconds. */
         private static final int ITERATIONS = 210_000;
 
         /**
@@ -71,38 +71,38 @@ sealed interface PasswordHash {
          */
         private static final String ITERATIONS_IN_TESTS = "sierra.passwordIterations";
 
-        /** Limit against rules that would block all logins by a slow hash. */
+        /** Keeps an ACL rule with an extremely slow hash from blocking all logins. */
         private static final int MAX_ITERATIONS = 10_000_000;
 
         private static final int SALT_BYTES = 16;
         private static final int KEY_BYTES = 32;
         private static final SecureRandom RANDOM = new SecureRandom();
 
-        static Slow of(byte[] password) {
+        static Pbkdf2 of(byte[] password) {
             byte[] salt = new byte[SALT_BYTES];
             RANDOM.nextBytes(salt);
             HexFormat hex = HexFormat.of();
             int iterations = iterations();
             byte[] key = key(password, salt, iterations);
-            return new Slow(
+            return new Pbkdf2(
                     PREFIX + iterations + ":" + hex.formatHex(salt) + ":" + hex.formatHex(key));
         }
 
         private static int iterations() {
-            return Slow.class.desiredAssertionStatus()
+            return Pbkdf2.class.desiredAssertionStatus()
                     ? Math.clamp(Integer.getInteger(ITERATIONS_IN_TESTS, ITERATIONS), 1, ITERATIONS)
                     : ITERATIONS;
         }
 
-        static @Nullable Slow parse(String text) {
+        static @Nullable Pbkdf2 parse(String text) {
             boolean hasForm = text.matches("pbkdf2:[1-9]\\d{0,7}:([0-9a-f]{2}){8,64}:[0-9a-f]{64}");
             return hasForm && Integer.parseInt(text.split(":", -1)[1]) <= MAX_ITERATIONS
-                    ? new Slow(text)
+                    ? new Pbkdf2(text)
                     : null;
         }
 
         @Override
-        public boolean isOf(byte[] password) {
+        public boolean matches(byte[] password) {
             String[] parts = text.split(":", -1);
             HexFormat hex = HexFormat.of();
             byte[] key = key(password, hex.parseHex(parts[2]), Integer.parseInt(parts[1]));
@@ -110,7 +110,7 @@ sealed interface PasswordHash {
         }
 
         private static byte[] key(byte[] password, byte[] salt, int iterations) {
-            // One character per byte: a password need not be text.
+            // One character per byte, because a password may be binary.
             char[] characters = new String(password, StandardCharsets.ISO_8859_1).toCharArray();
             PBEKeySpec spec = new PBEKeySpec(characters, salt, iterations, KEY_BYTES * Byte.SIZE);
             try {

@@ -1,6 +1,6 @@
 package io.sierra.server.access;
 
-/** A rule cannot be understood, or a change cannot be made; the message says why, for clients. */
+/** An ACL rule is invalid, or a user cannot be changed. The message is meant for the client. */
 public final class RuleException extends Exception {
     private static final long serialVersionUID = 1;
 

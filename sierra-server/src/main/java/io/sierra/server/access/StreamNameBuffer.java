@@ -4,17 +4,17 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
 
-/** Reusable buffer for the stream id of an event. For one thread at a time. */
+/** A reusable buffer for checking the stream id of an event. Not thread-safe. */
 final class StreamNameBuffer {
     private final ByteBuffer streamId = ByteBuffer.allocate(StreamId.MAX_LENGTH_BYTES);
 
-    /** Whether an event is in the stream of the users. */
-    boolean isOfUsers(EventView event) {
+    /** Returns true if the event belongs to {@code $users}. */
+    boolean isUsersStream(EventView event) {
         event.copyStreamId(streamId.clear());
-        return StoredUsers.isStream(streamId.array(), streamId.position());
+        return StreamUserStore.isStream(streamId.array(), streamId.position());
     }
 
-    boolean isSeenBy(User user, EventView event) {
+    boolean isVisibleTo(User user, EventView event) {
         event.copyStreamId(streamId.clear());
         return user.sees(streamId.array(), streamId.position());
     }

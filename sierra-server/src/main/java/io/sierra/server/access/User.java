@@ -9,13 +9,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A user and its rights.
+ * An immutable ACL user: credentials and permissions.
  *
- * @param isOn whether the user can log in
- * @param needsNoPassword whether any password will do
- * @param passwords alternatives, each of which will do
- * @param streams that the user may read or append to; all others seem not to exist
- * @param channels that the user may subscribe to; the messages there depend on the streams
+ * @param isOn true if the user is enabled and can log in
+ * @param needsNoPassword true if any password is accepted
+ * @param passwords the accepted passwords
+ * @param streams the streams that the user may read or append to; all other streams appear not to
+ *     exist
+ * @param channels the channels that the user may subscribe to; {@code streams} filters their
+ *     messages
  */
 public record User(
         String name,
@@ -25,11 +27,11 @@ public record User(
         CommandRights commands,
         List<NamePattern> streams,
         List<NamePattern> channels) {
-    /** Name of the user that connections have without a login. */
+    /** Name of the user that a connection has before it logs in. */
     public static final String DEFAULT = "default";
 
-    /** Command whose users may change all rights, and therefore may see them. */
-    private static final String ADMINISTERS = "acl|setuser";
+    /** A user who may run this command can change all permissions, so may also read them. */
+    private static final String ADMIN_COMMAND = "acl|setuser";
 
     public User {
         passwords = List.copyOf(passwords);
@@ -37,7 +39,7 @@ public record User(
         channels = List.copyOf(channels);
     }
 
-    /** A new user without any rights, who cannot log in either. */
+    /** Returns a new, disabled user without command or stream permissions. */
     static User blank(String name) {
         return new User(
                 name,
@@ -49,8 +51,8 @@ public record User(
                 List.of(NamePattern.ALL));
     }
 
-    /** The default user of a server without users: everybody, with all rights. */
-    static User everybody(CommandCatalog catalog) {
+    /** Returns the initial default user, who needs no password and has all permissions. */
+    static User initialDefault(CommandCatalog catalog) {
         return new User(
                 DEFAULT,
                 /* isOn= */ true,
@@ -61,9 +63,9 @@ public record User(
                 List.of(NamePattern.ALL));
     }
 
-    /** The same user with this one password, whose quick hash never leaves the process. */
+    /** Returns this user with only the given password, whose weak hash is never stored. */
     User withPassword(byte[] password) {
-        return withPasswords(/* noneNeeded= */ false, List.of(PasswordHash.Quick.of(password)));
+        return withPasswords(/* noneNeeded= */ false, List.of(PasswordHash.Sha256.of(password)));
     }
 
     User withPasswords(boolean noneNeeded, List<PasswordHash> newPasswords) {
@@ -82,20 +84,20 @@ public record User(
         return new User(name, isOn, needsNoPassword, passwords, commands, streams, newChannels);
     }
 
-    User switched(boolean on) {
+    User withEnabled(boolean on) {
         return new User(name, on, needsNoPassword, passwords, commands, streams, channels);
     }
 
-    /** Whether everybody can log in as this user. */
+    /** Returns true if any client can log in as this user, without a password. */
     public boolean isOpen() {
         return isOn && needsNoPassword;
     }
 
     boolean isUnlimited() {
-        return commands.areEverything() && isEverything(streams) && isEverything(channels);
+        return commands.allowsEverything() && isEverything(streams) && isEverything(channels);
     }
 
-    boolean hasRightsOf(User other) {
+    boolean hasSamePermissionsAs(User other) {
         return ruleText(/* withPasswords= */ false)
                 .equals(other.ruleText(/* withPasswords= */ false));
     }
@@ -105,35 +107,35 @@ public record User(
     }
 
     /**
-     * Whether the user may run a command.
+     * Returns true if the user may run a command.
      *
-     * @param command in lower case; a subcommand is {@code client|list}
+     * @param command in lower case; a subcommand is written as {@code client|list}
      */
     public boolean mayRun(String command) {
-        return commands.allow(command);
+        return commands.allows(command);
     }
 
-    /** Whether the user may see every stream; that of the users needs another right. */
+    /** Returns true if the user may read all streams, apart from {@code $users}. */
     public boolean seesEveryStream() {
         return streams.stream().anyMatch(pattern -> pattern.isForReading() && pattern.isAny());
     }
 
     public boolean seesWholeStore() {
-        return seesEveryStream() && commands.allow(ADMINISTERS);
+        return seesEveryStream() && commands.allows(ADMIN_COMMAND);
     }
 
     public boolean sees(StreamId stream) {
         return sees(stream.utf8(), stream.lengthBytes());
     }
 
-    /** Whether the user may see a stream; {@code length} bytes of {@code streamId} are its name. */
+    /** Returns true if the user may read the stream named by the first {@code length} bytes. */
     boolean sees(byte[] streamId, int length) {
         return hasPattern(streamId, length, /* forWriting= */ false);
     }
 
     /**
-     * Prefixes that cover the names of all visible streams which begin with {@code prefix}. They
-     * are in ascending order, and none begins with another.
+     * Returns prefixes that together cover all readable streams that begin with {@code prefix}. The
+     * result is sorted, and no element is a prefix of another.
      */
     List<byte[]> prefixesWithin(byte[] prefix) {
         TreeSet<byte[]> found = new TreeSet<>(Arrays::compareUnsigned);
@@ -152,13 +154,13 @@ public record User(
         return shortest;
     }
 
-    /** Whether a right of the user covers all streams with this prefix. */
+    /** Returns true if one read pattern covers all streams with this prefix. */
     public boolean seesAllWith(byte[] prefix) {
         return streams.stream()
                 .anyMatch(pattern -> pattern.isForReading() && pattern.names().matchesAll(prefix));
     }
 
-    /** Whether one of the user's read patterns matches only names with this prefix. */
+    /** Returns true if one of the user's read patterns matches only names with this prefix. */
     public boolean hasReadPatternWithin(byte[] prefix) {
         return streams.stream()
                 .filter(NamePattern::isForReading)
@@ -173,7 +175,7 @@ public record User(
         return hasPattern(stream.utf8(), stream.lengthBytes(), /* forWriting= */ true);
     }
 
-    /** Whether a right to append covers all streams with this prefix. */
+    /** Returns true if one write pattern covers all streams with this prefix. */
     public boolean mayAppendToAllWith(byte[] prefix) {
         return streams.stream()
                 .anyMatch(pattern -> pattern.isForWriting() && pattern.names().matchesAll(prefix));
@@ -184,57 +186,61 @@ public record User(
             NamePattern pattern = streams.get(i);
             if ((forWriting ? pattern.isForWriting() : pattern.isForReading())
                     && pattern.names().matches(streamId, length)) {
-                return !StoredUsers.isStream(streamId, length) || commands.allow(ADMINISTERS);
+                return !StreamUserStore.isStream(streamId, length)
+                        || commands.allows(ADMIN_COMMAND);
             }
         }
         return false;
     }
 
-    /** Whether the user may subscribe to a channel. */
+    /** Returns true if the user may subscribe to the channel. */
     public boolean mayHear(byte[] channel) {
         return channels.stream().anyMatch(p -> p.names().matches(channel, channel.length));
     }
 
-    /** Whether the user may subscribe to a pattern of channels: only to one that a rule names. */
+    /**
+     * Returns true if the user may subscribe to a channel pattern. An ACL rule must allow all
+     * channels or contain exactly this pattern.
+     */
     public boolean mayHearAll(String pattern) {
         return channels.stream().anyMatch(p -> p.isEverything() || p.text().equals(pattern));
     }
 
-    /** The streams as rules, separated by spaces. */
+    /** Returns the stream permissions as space-separated ACL rules. */
     public String streamText() {
         return streams.stream().map(NamePattern::streamRule).collect(Collectors.joining(" "));
     }
 
-    /** The channels as rules, separated by spaces. */
+    /** Returns the channel permissions as space-separated ACL rules. */
     public String channelText() {
         return channels.stream().map(p -> "&" + p.text()).collect(Collectors.joining(" "));
     }
 
-    /** The commands as rules, separated by spaces. */
+    /** Returns the command permissions as space-separated ACL rules. */
     public String commandText() {
         return commands.text();
     }
 
-    /** The hashes of the passwords. */
+    /** Returns the password hashes as text. */
     public List<String> passwordTexts() {
         return passwords.stream().map(PasswordHash::text).toList();
     }
 
-    /** The line {@code user <name> <rule> …}, from which the same user can be read. */
+    /** Returns this user as a line of an ACL file: {@code user <name> <rule> …}. */
     public String line() {
         return "user " + name + " " + ruleText(/* withPasswords= */ true);
     }
 
     private String ruleText(boolean withPasswords) {
-        Stream<String> kept =
+        Stream<String> hashes =
                 withPasswords ? passwords.stream().map(hash -> "#" + hash.text()) : Stream.empty();
         Stream<String> open = needsNoPassword && withPasswords ? Stream.of("nopass") : Stream.of();
-        Stream<String> rights =
+        Stream<String> permissions =
                 Stream.of(
                         streamText(),
                         channels.isEmpty() ? "resetchannels" : channelText(),
                         commandText());
-        return Stream.of(Stream.of(isOn ? "on" : "off"), open, kept, rights)
+        return Stream.of(Stream.of(isOn ? "on" : "off"), open, hashes, permissions)
                 .flatMap(part -> part)
                 .filter(part -> !part.isEmpty())
                 .collect(Collectors.joining(" "));

@@ -3,27 +3,27 @@ package io.sierra.server.access;
 import java.io.IOException;
 import java.util.List;
 
-/** Storage of users. All methods may wait for a disk or for other nodes. */
+/** Persistent storage for users. Every method may block on the disk or on other nodes. */
 interface UserStore extends AutoCloseable {
     /**
-     * Changes a user by rules, or creates the user.
+     * Applies ACL rules to a user, and creates the user if necessary.
      *
-     * @throws RuleException if a rule is wrong, or users cannot be changed now; nothing was done
+     * @throws RuleException if a rule is invalid or the storage is unavailable; nothing has changed
      */
     void change(String name, List<byte[]> rules) throws RuleException;
 
     /**
      * Deletes a user.
      *
-     * @return whether there was one
-     * @throws RuleException if users cannot be changed now; nothing was done
+     * @return true if the user existed
+     * @throws RuleException if the storage is unavailable; nothing has changed
      */
     boolean delete(String name) throws RuleException;
 
-    /** Writes the file. */
+    /** Writes the ACL file. */
     void save() throws RuleException, IOException;
 
-    /** Reads the file again; if it is wrong, nothing changes. */
+    /** Reloads the ACL file. If the file is invalid, the users stay unchanged. */
     void load() throws RuleException, IOException;
 
     @Override

@@ -4,7 +4,9 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Sizes as people write them: {@code 4096}, {@code 64KB}, {@code 256 MiB}, {@code 1g}. */
+/**
+ * Parses and formats byte sizes such as {@code 4096}, {@code 64KB}, {@code 256 MiB}, {@code 1g}.
+ */
 public final class ByteSize {
     private static final Pattern FORM =
             Pattern.compile("([0-9]{1,18}) ?([kmgt]?)(i?b)?", Pattern.CASE_INSENSITIVE);
@@ -13,10 +15,10 @@ public final class ByteSize {
     private ByteSize() {}
 
     /**
-     * Reads a text as a number of bytes. KB and KiB both are 1024 bytes: buffers and files come in
-     * powers of two, and a segment of "256MB" is meant to be the default one.
+     * Parses a size. KB and KiB both mean 1024 bytes, because buffers and files come in powers of
+     * two, and "256MB" should equal the default segment size.
      *
-     * @throws IllegalArgumentException if it is no size or more than a long holds
+     * @throws IllegalArgumentException if the text is malformed or the size overflows a long
      */
     public static long parse(String text) {
         Matcher matcher = FORM.matcher(text);

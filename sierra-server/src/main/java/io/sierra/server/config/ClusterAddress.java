@@ -5,26 +5,27 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads addresses of nodes, and tells who can reach them. */
+/** Parses and classifies the cluster addresses of nodes. */
 final class ClusterAddress {
-    /** Address in SierraDB's own files when nobody has chosen one. */
+    /** The placeholder address in configuration files of the original SierraDB. */
     private static final String ANY = "/ip4/0.0.0.0/tcp/0";
 
-    /** Form in which SierraDB writes addresses. */
+    /** The multiaddr syntax that the original SierraDB uses. */
     private static final Pattern PATH =
             Pattern.compile("/(?:ip4|ip6|dns|dns4|dns6)/([^/]+)/tcp/(\\d+)");
 
     private ClusterAddress() {}
 
-    /** Whether the text leaves the choice to the server. */
+    /** Returns true if the text leaves the choice of address to the server. */
     static boolean isAutomatic(String text) {
         return text.equalsIgnoreCase(ValueTypes.AUTO) || text.equals(ANY);
     }
 
     /**
-     * Reads {@code host:port} or {@code /ip4/host/tcp/port}.
+     * Parses {@code host:port} or {@code /ip4/host/tcp/port}.
      *
-     * @throws IllegalArgumentException if it has another form or no port that others could know
+     * @throws IllegalArgumentException if the text is malformed, or the port is 0, which peers
+     *     could not know
      */
     static HostAndPort parse(String text) {
         Matcher path = PATH.matcher(text);
@@ -43,8 +44,8 @@ final class ClusterAddress {
     }
 
     /**
-     * Whether only this machine reaches the address. Names count as other machines: their target
-     * may change.
+     * Returns true if only this machine can reach the address. A host name other than {@code
+     * localhost} counts as remote, because its target may change.
      */
     static boolean isLoopback(HostAndPort address) {
         return literal(address)
@@ -52,12 +53,12 @@ final class ClusterAddress {
                 .orElse(address.host().equalsIgnoreCase("localhost"));
     }
 
-    /** Whether the address stands for all addresses of a machine. */
+    /** Returns true for a wildcard address such as {@code 0.0.0.0}. */
     static boolean isWildcard(HostAndPort address) {
         return literal(address).map(InetAddress::isAnyLocalAddress).orElse(false);
     }
 
-    /** The address without a look-up; empty for a name. */
+    /** Parses an IP literal without a DNS lookup; empty for a host name. */
     private static Optional<InetAddress> literal(HostAndPort address) {
         try {
             return Optional.of(InetAddress.ofLiteral(address.host()));

@@ -20,16 +20,16 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
 /**
  * The contents of a configuration file.
  *
- * @param values by dotted key, known or not
- * @param nodes the entries of the array {@code nodes}, in its order
+ * @param values by dotted key, including unknown keys
+ * @param nodes the entries of the {@code nodes} array, in order
  */
 record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> nodes) {
     static final ConfigFile EMPTY = new ConfigFile(Map.of(), List.of());
 
-    /** Formats in the order in which their files are looked for. */
+    /** The supported file extensions, in search order. */
     static final List<String> EXTENSIONS = List.of("toml", "json", "yaml", "yml");
 
-    /** Files named {@code sierra} in a directory; the first one counts. */
+    /** Returns the {@code sierra.*} files in a directory. The first takes precedence. */
     static List<Path> in(Path directory) {
         return EXTENSIONS.stream()
                 .map(extension -> directory.resolve("sierra." + extension))
@@ -38,14 +38,14 @@ record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> node
     }
 
     /**
-     * Reads a file in the format that its extension names.
+     * Reads a file in the format given by its extension.
      *
-     * @throws IllegalArgumentException if it cannot be read or parsed; the message says why
+     * @throws IllegalArgumentException if the file cannot be read or parsed
      */
     static ConfigFile read(Path file) {
         JsonFactory format = formatOf(file);
         try {
-            return parse(format, ConfigText.of(file), file);
+            return parse(format, ConfigFileDecoder.of(file), file);
         } catch (NoSuchFileException e) {
             throw new IllegalArgumentException(file + ": no such file", e);
         } catch (AccessDeniedException e) {
@@ -68,27 +68,27 @@ record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> node
         String extension = name.substring(name.lastIndexOf('.') + 1).toLowerCase(Locale.ROOT);
         return switch (extension) {
             case "toml" -> new TomlFactory();
-            case "json" -> keysOnce(new JsonFactory());
-            case "yaml", "yml" -> keysOnce(new YAMLFactory());
+            case "json" -> rejectingDuplicates(new JsonFactory());
+            case "yaml", "yml" -> rejectingDuplicates(new YAMLFactory());
             default ->
                     throw new IllegalArgumentException(
                             file + ": the name must end in .toml, .json, .yaml or .yml");
         };
     }
 
-    /** Refuses repeated keys, as TOML does by itself. */
-    private static JsonFactory keysOnce(JsonFactory format) {
+    /** Makes a parser reject duplicate keys, as the TOML parser always does. */
+    private static JsonFactory rejectingDuplicates(JsonFactory format) {
         return format.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
     }
 
-    /** Place and kind of a problem, to follow the file's name. */
+    /** Formats the location and cause of a parse error, as a suffix for the file name. */
     private static String problemOf(JsonProcessingException e, String text) {
         if (e.getCause() instanceof MarkedYAMLException yaml && yaml.getProblemMark() != null) {
-            // Jackson's own place is that of the last token that it understood.
+            // Jackson's location is only that of the last valid token.
             Mark mark = yaml.getProblemMark();
             return ", line %d, column %d: %s"
                             .formatted(mark.getLine() + 1, mark.getColumn() + 1, yaml.getProblem())
-                    + UnusualCharacters.hintForLine(text, mark.getLine() + 1);
+                    + UnusualCharacterHints.hintForLine(text, mark.getLine() + 1);
         }
         JsonLocation location = e.getLocation();
         return ConfigReader.place(location)
@@ -96,6 +96,6 @@ record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> node
                 + e.getOriginalMessage()
                 + (location == null
                         ? ""
-                        : UnusualCharacters.hintForLine(text, location.getLineNr()));
+                        : UnusualCharacterHints.hintForLine(text, location.getLineNr()));
     }
 }

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /**
- * Reads the tokens of a configuration file, which are the same for all formats. Refuses text that
- * would silently mean something else than it says.
+ * Reads a configuration file from Jackson tokens, which are the same for all formats. Rejects
+ * constructs that would be silently misinterpreted.
  */
 final class ConfigReader {
     private static final String NODES = "nodes";
@@ -25,9 +25,9 @@ final class ConfigReader {
     private final List<Map<String, RawValue>> nodes = new ArrayList<>();
 
     /**
-     * Reads the tokens of a file.
+     * Creates a reader.
      *
-     * @param file for messages
+     * @param file named in error messages
      */
     ConfigReader(JsonParser tokens, Path file) {
         this.tokens = tokens;
@@ -37,14 +37,14 @@ final class ConfigReader {
     /**
      * Reads the whole file.
      *
-     * @throws IllegalArgumentException if it is not one object with each key once; the message says
-     *     where it is wrong
+     * @throws IllegalArgumentException unless the file is a single object with unique keys; the
+     *     message gives the location
      */
     ConfigFile read() throws IOException {
         boolean isRead = false;
         for (JsonToken token = tokens.nextToken(); token != null; token = tokens.nextToken()) {
             if (token == JsonToken.VALUE_NULL) {
-                continue; // a YAML document that is empty
+                continue; // an empty YAML document
             }
             if (isRead) {
                 throw problem("unexpected content after the end of the settings");
@@ -71,7 +71,9 @@ final class ConfigReader {
         }
     }
 
-    /** Whether a key may have no value: in YAML a group is null if all of its keys are comments. */
+    /**
+     * Returns true if a key may be null. A YAML section is null if all its keys are commented out.
+     */
     private static boolean mayBeEmpty(String key) {
         return key.equals(NODES) || Options.isGroup(key);
     }
@@ -116,7 +118,7 @@ final class ConfigReader {
         return elements.toString();
     }
 
-    /** Returns a number or a boolean in its usual form, since the formats have several. */
+    /** Returns a token's text, with numbers and booleans normalized across formats. */
     private String text(JsonToken token) throws IOException {
         if (tokens instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
             throw problem("YAML aliases such as *" + tokens.getText() + " are not supported");
@@ -146,7 +148,7 @@ final class ConfigReader {
                 file + place(tokens.currentTokenLocation()) + ": " + text);
     }
 
-    /** Position in a file, to follow the file's name; empty if it is not known. */
+    /** Formats a location as a suffix for the file name; empty if the location is unknown. */
     static String place(JsonLocation location) {
         return location == null || location.getLineNr() < 1
                 ? ""

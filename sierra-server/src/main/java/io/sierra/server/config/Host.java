@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The machine and the user, as far as settings depend on them.
+ * The properties of the machine and the user that settings depend on.
  *
- * @param osName as the system property {@code os.name}
+ * @param osName the system property {@code os.name}
  * @param processors at least 1
  */
 public record Host(
@@ -17,7 +17,7 @@ public record Host(
         Path home,
         String osName,
         int processors) {
-    /** Variable by which {@code bin/sierradb} passes the program's directory. */
+    /** The environment variable in which {@code bin/sierradb} passes the installation directory. */
     static final String INSTALLATION = "SIERRA_HOME";
 
     public static Host current() {
@@ -30,9 +30,9 @@ public record Host(
     }
 
     /**
-     * Directory that a shell calls {@code ~}.
+     * Returns the directory that a shell calls {@code ~}.
      *
-     * @param userHome the JVM's value, from the user's account, if the environment names none
+     * @param userHome the JVM's {@code user.home}; used unless {@code HOME} is an absolute path
      */
     static Path homeOf(Map<String, String> environment, String userHome) {
         Path home = Path.of(environment.getOrDefault("HOME", ""));
@@ -47,7 +47,7 @@ public record Host(
         return base("XDG_CONFIG_HOME", ".config").resolve("sierradb");
     }
 
-    /** Directory of an installation's configuration file, which all of its users share. */
+    /** Returns the installation's configuration directory, which all users share. */
     Optional<Path> installedConfigDirectory() {
         return Optional.ofNullable(environment.get(INSTALLATION))
                 .map(directory -> Path.of(directory, "config"));

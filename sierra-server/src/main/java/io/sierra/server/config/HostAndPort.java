@@ -10,9 +10,9 @@ public record HostAndPort(String host, int port) {
     public static final int MAX_PORT = 65_535;
 
     /**
-     * Reads {@code host:port} or {@code [v6 address]:port}.
+     * Parses {@code host:port} or {@code [v6 address]:port}.
      *
-     * @throws IllegalArgumentException if it has another form
+     * @throws IllegalArgumentException if the text is malformed
      */
     public static HostAndPort parse(String text) {
         int colon = text.lastIndexOf(':');

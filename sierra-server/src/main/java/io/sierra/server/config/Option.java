@@ -3,23 +3,23 @@ package io.sierra.server.config;
 import java.util.Locale;
 
 /**
- * One setting. Parsing, checking, the environment's names and the test of the example file all use
- * these records, see {@link Options}.
+ * The definition of one setting; see {@link Options}. Parsing, validation, environment variable
+ * names and the test of the example file all derive from these definitions.
  *
- * @param key as in a file, groups separated by dots
- * @param defaultText the default, as one would write it
- * @param unused reason why it has no effect here although SierraDB's own files may have it; empty
- *     if it has one
+ * @param key the dotted key, as in a file
+ * @param defaultText the default value as text
+ * @param unused why this setting of the original SierraDB has no effect here; empty if it has an
+ *     effect
  */
 record Option<T>(String key, ValueType<T> type, String defaultText, String unused) {
     static final String ENVIRONMENT_PREFIX = "SIERRA_";
 
-    /** Name of the variable, for example {@code SIERRA_NETWORK_CLIENT_ADDRESS}. */
+    /** Returns the environment variable, for example {@code SIERRA_NETWORK_CLIENT_ADDRESS}. */
     String environmentName() {
         return ENVIRONMENT_PREFIX + key.replace('.', '_').toUpperCase(Locale.ROOT);
     }
 
-    /** Whether the value must not appear in messages or replies. */
+    /** Returns true if the value must not appear in messages or replies. */
     boolean isSecret() {
         return equals(Options.ACCESS_PASSWORD);
     }

@@ -5,17 +5,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Values of the options that were set, and the problems with them. */
+/** The parsed values of all options, and the validation errors found so far. */
 final class OptionValues {
     private final Map<String, RawValue> raw;
     private final List<String> problems;
     private final Map<Option<?>, Object> parsed = new HashMap<>();
 
     /**
-     * Reads the values of all options.
+     * Parses the values of all options.
      *
      * @param raw by key; options that were not set are absent
-     * @param problems receives what is wrong, one line each
+     * @param problems receives one line per error
      */
     OptionValues(Map<String, RawValue> raw, List<String> problems) {
         this.raw = raw;
@@ -24,7 +24,7 @@ final class OptionValues {
     }
 
     private <T> void parse(Option<T> option) {
-        // The default also replaces a wrong value, so that the other problems are found as well.
+        // An invalid value keeps the default, so that validation can continue and find more errors.
         parsed.put(option, option.defaultValue());
         RawValue value = raw.get(option.key());
         if (value == null) {
@@ -47,37 +47,37 @@ final class OptionValues {
                             + ": "
                             + e.getReason());
         } catch (IllegalArgumentException e) {
-            // The allowed values make clear what is wrong with the text.
+            // The exception's message is not needed: listing the allowed values explains the error.
             problem(
                     option,
                     "must be "
                             + type.allowed()
-                            + UnusualCharacters.hintFor("the value", value.text()));
+                            + UnusualCharacterHints.hintFor("the value", value.text()));
         }
     }
 
-    /** Whether somebody has written a value, even if it is the default. */
+    /** Returns true if the option was set explicitly, even to its default. */
     boolean isSet(Option<?> option) {
         return raw.containsKey(option.key());
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // parse() has put the value of the option's type
+    @SuppressWarnings({"unchecked", "NullAway"}) // parse() stored a value of the option's type
     <T> T get(Option<T> option) {
         return (T) parsed.get(option);
     }
 
-    /** The value as it was written, or the default. */
+    /** Returns the value as written, or the default. */
     String textOf(Option<?> option) {
         RawValue value = raw.get(option.key());
         return value == null ? option.defaultText() : value.text();
     }
 
-    /** Reports a problem with an option's value; the text follows key, value and origin. */
+    /** Records an error for an option. The message is prefixed with the key, value and origin. */
     void problem(Option<?> option, String text) {
         problems.add(describe(option) + ": " + text);
     }
 
-    /** Describes an option by its value and the value's origin. */
+    /** Formats an option as {@code key = value (origin)}. */
     String describe(Option<?> option) {
         RawValue value =
                 raw.getOrDefault(option.key(), new RawValue(option.defaultText(), "default"));

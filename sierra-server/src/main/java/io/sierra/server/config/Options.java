@@ -26,12 +26,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** All settings. {@code config/sierra.toml} explains each one. */
+/** The definitions of all settings. {@code config/sierra.toml} documents each setting. */
 final class Options {
     private static final int MINUTE_MILLIS = 60_000;
     private static final int MAX_COUNT = 65_535;
 
-    /** Limit of Linux. */
+    /** The maximum that Linux accepts. */
     private static final int MAX_KEEPALIVE_SECONDS = 32_767;
 
     private static final long KIB = 1024;
@@ -233,8 +233,8 @@ final class Options {
     /** Options by key, in the order above. */
     static final Map<String, Option<?>> ALL = Collections.unmodifiableMap(TABLE);
 
-    /** Options without effect on a node that is alone. */
-    static final Set<Option<?>> OF_CLUSTERS =
+    /** Options that have no effect on a single-node server. */
+    static final Set<Option<?>> CLUSTER_ONLY =
             Set.of(
                     CLUSTER_APPEND_TIMEOUT_MS,
                     CLUSTER_INSECURE,
@@ -246,7 +246,7 @@ final class Options {
 
     private Options() {}
 
-    /** Whether there are keys below this one. */
+    /** Returns true if the key names a section that contains settings. */
     static boolean isGroup(String key) {
         return ALL.keySet().stream().anyMatch(known -> known.startsWith(key + "."));
     }

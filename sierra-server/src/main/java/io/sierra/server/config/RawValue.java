@@ -1,19 +1,19 @@
 package io.sierra.server.config;
 
 /**
- * A value as it was written.
+ * A setting's value before parsing.
  *
- * @param origin its place, for people: a file, a variable or a flag
- * @param form its form, as far as a file tells it
+ * @param origin the file, variable or flag that set the value, for messages
+ * @param form the syntactic form of the value
  */
 record RawValue(String text, String origin, Form form) {
 
-    /** Forms of values in files. Variables and flags are all text. */
+    /** The syntactic forms of values in files. Variables and flags are always text. */
     enum Form {
         TEXT,
-        /** A number or a boolean. The way in which it was written is lost: 0100, 0x40 or 64. */
+        /** A number or a boolean. The original spelling, such as 0100, 0x40 or 64, is lost. */
         LITERAL,
-        /** A list, as its elements with commas between them. */
+        /** A list, with its elements joined by commas. */
         LIST,
         /** Null, or no value at all. */
         NOTHING

@@ -9,12 +9,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checked settings of a server. {@link Options} has ranges and defaults of all values, {@code
- * config/sierra.toml} their meanings.
+ * The validated settings of a server. {@link Options} defines ranges and defaults, and {@code
+ * config/sierra.toml} explains each setting.
  *
- * @param directory of the data
- * @param admin where the server can be monitored
- * @param cluster that the node belongs to; null if it is alone
+ * <p>This record and its nested records are frozen, because a new component would break callers'
+ * record patterns. New settings go into the internal {@code ServerConfig}.
+ *
+ * @param directory the data directory
+ * @param admin the monitoring listener
+ * @param cluster null for a single-node server
  */
 public record Settings(
         Path directory,
@@ -39,7 +42,7 @@ public record Settings(
         @Nullable Tls tls,
         Archive archive) {
 
-    /** Settings without an archive. */
+    /** Creates settings without cold storage. */
     public Settings(
             Path directory,
             Access access,
@@ -86,20 +89,21 @@ public record Settings(
     }
 
     /**
-     * The place for old segments.
+     * Cold storage for old segments.
      *
-     * @param directory null if none is moved
-     * @param afterDays from the end of a segment until it is moved
+     * @param directory null to move no segments
+     * @param afterDays days from the sealing of a segment until it is moved
      */
     public record Archive(@Nullable Path directory, int afterDays) {}
 
     /**
-     * The admin port.
+     * The admin listener.
      *
-     * @param address null if there is none
-     * @param isChosen whether somebody has asked for this address; if not, the server does without
-     *     when it cannot have it
-     * @param names by which browsers may open the console, in lower case, besides {@code localhost}
+     * @param address null if the listener is off
+     * @param isChosen true if the address was set explicitly; otherwise the server starts without
+     *     the listener when it cannot bind
+     * @param names lower-case host names, besides {@code localhost}, under which browsers may open
+     *     the console
      */
     public record Admin(@Nullable HostAndPort address, boolean isChosen, Set<String> names) {
         public Admin {
@@ -116,11 +120,11 @@ public record Settings(
     }
 
     /**
-     * Authorization of clients.
+     * Client authentication and authorization.
      *
-     * @param password of the default user; null: none, or as the users say
-     * @param usersFile file of the users; null: they are in the store
-     * @param isProtected whether clients of other machines need a password
+     * @param password the default user's password; null to leave it to the user accounts
+     * @param usersFile the ACL file; null to keep the users in the store
+     * @param isProtected true if remote clients need a password
      */
     public record Access(@Nullable String password, @Nullable Path usersFile, boolean isProtected) {
         /** Omits the password. */
@@ -131,35 +135,35 @@ public record Settings(
     }
 
     /**
-     * Checks of appends.
+     * Validation of appends.
      *
-     * @param strictVersioning whether an append must name the exact version it expects
+     * @param strictVersioning true if every append must give an exact expected version
      */
     public record Append(boolean strictVersioning) {}
 
-    /** Buckets. Fixed for the life of a data directory. */
+    /** The number of buckets, which is fixed for the lifetime of a data directory. */
     public record Bucket(int count) {}
 
     /**
-     * Caches.
+     * Cache sizes.
      *
-     * @param capacityBytes for the ends of streams, which every append looks at
-     * @param mappedFiles files of segments and indexes that are mapped at a time
+     * @param capacityBytes size of the cache of latest stream versions, which every append consults
+     * @param mappedFiles maximum number of segment and index files that are memory-mapped at a time
      */
     public record Cache(long capacityBytes, int mappedFiles) {}
 
     /**
-     * The nodes of a cluster and how they reach each other.
+     * Cluster membership and networking.
      *
-     * @param nodeIndex of this one, less than {@code nodeCount}
+     * @param nodeIndex this node's index, less than {@code nodeCount}
      * @param nodeCount at least 2
-     * @param replicationFactor copies of each partition; 0 for the usual number
-     * @param address where this node listens for the others; never a wildcard
-     * @param peers where they listen, this one among them or not
-     * @param multicast whether nodes are looked for on the local network
-     * @param keys file that all nodes have; null if they trust the network
+     * @param replicationFactor replicas per partition; 0 for the default
+     * @param address where this node listens for other nodes; never a wildcard
+     * @param peers the cluster addresses of the other nodes; may include this node
+     * @param multicast true to discover nodes on the local network
+     * @param keys the key file that all nodes share; null to trust the network
      * @param appendTimeoutMillis how long an append may wait for a leader
-     * @param moveBytesPerSecond what a node sends at most to others that get partitions
+     * @param moveBytesPerSecond rate limit for copying partitions to other nodes
      */
     public record Cluster(
             int nodeIndex,
@@ -177,20 +181,20 @@ public record Settings(
     }
 
     /**
-     * Limits for clients.
+     * Resource limits for clients.
      *
-     * @param maxBulkBytes longest argument
-     * @param maxRequestBytes all arguments of one command together
-     * @param maxArrayLength most arguments of one command
-     * @param maxInlineBytes longest line that is not in RESP
-     * @param maxNesting deepest array within arrays
-     * @param outputBufferBytes per connection; replies to a client that does not read them
-     * @param commandsInFlight per connection; commands that have no reply yet
-     * @param bytesInFlight per connection; bytes of events that are being appended
-     * @param memoryBytes all connections together; unfinished requests, unread replies and events
-     *     that are being appended
-     * @param pageBytes most bytes of events in one reply; at least one event is always given
-     * @param maxBlockMillis longest time that EREAD and EPREAD wait
+     * @param maxBulkBytes maximum size of one argument
+     * @param maxRequestBytes maximum total size of a command's arguments
+     * @param maxArrayLength maximum number of arguments
+     * @param maxInlineBytes maximum length of an inline (non-RESP) command
+     * @param maxNesting maximum depth of nested arrays
+     * @param outputBufferBytes unread replies per connection
+     * @param commandsInFlight unanswered commands per connection
+     * @param bytesInFlight bytes of events being appended, per connection
+     * @param memoryBytes total for all connections' partial requests, unread replies and events
+     *     being appended
+     * @param pageBytes maximum size of the events in one reply, which always has at least one event
+     * @param maxBlockMillis maximum time that EREAD and EPREAD block
      */
     public record Limits(
             long maxBulkBytes,
@@ -206,11 +210,11 @@ public record Settings(
             long pageBytes,
             int maxBlockMillis) {}
 
-    /** Form of messages in the log. */
+    /** The output format of the log. */
     public enum LogFormat {
-        /** Lines of text: one for the message, and more for a stack trace. */
+        /** One line of text per message, plus any stack trace. */
         TEXT,
-        /** A JSON object in one line. */
+        /** One JSON object per line. */
         JSON;
 
         /**
@@ -223,11 +227,10 @@ public record Settings(
     }
 
     /**
-     * Address and protocol for clients.
+     * The client listener.
      *
-     * @param clientAddress that of {@link Tls} if there is no other
-     * @param keepaliveSeconds silence after which a client is asked whether it is still there; 0:
-     *     never
+     * @param clientAddress the {@link Tls} address if there is no plain listener
+     * @param keepaliveSeconds idle time before a TCP keepalive probe; 0 for no probes
      */
     public record Network(
             HostAndPort clientAddress, DefaultProtocol defaultProtocol, int keepaliveSeconds) {
@@ -242,7 +245,7 @@ public record Settings(
         }
     }
 
-    /** Protocol of a connection before its HELLO. */
+    /** The protocol that a connection uses until it sends HELLO. */
     public enum DefaultProtocol {
         /** RESP2, but RESP3 for SierraDB's Rust client, which sends no HELLO. */
         AUTO("auto"),
@@ -255,17 +258,17 @@ public record Settings(
             this.text = text;
         }
 
-        /** The word for it in a file. */
+        /** Returns the value as written in a configuration file. */
         public String text() {
             return text;
         }
     }
 
     /**
-     * Partitions. Fixed for the life of a data directory.
+     * The number of partitions, which is fixed for the lifetime of a data directory.
      *
-     * @param isChosen whether somebody has asked for this number; if not, an empty node takes that
-     *     of its cluster
+     * @param isChosen true if the count was set explicitly; otherwise an empty node adopts its
+     *     cluster's count
      */
     public record Partition(int count, boolean isChosen) {
 
@@ -279,38 +282,38 @@ public record Settings(
     }
 
     /**
-     * Erasing of events.
+     * Deletion of events.
      *
-     * @param delayMillis from an order until files are written again without the events
-     * @param isRetentionEnabled whether the store lets events expire without a client's first
-     *     command
+     * @param delayMillis delay between a tombstone and the compaction that removes its events
+     * @param isRetentionEnabled true to enable event expiry at startup, before any client uses it
      */
     public record Erase(int delayMillis, boolean isRetentionEnabled) {
-        /** Settings that leave it to a client. */
+        /** Creates settings that enable event expiry only when a client first uses it. */
         public Erase(int delayMillis) {
             this(delayMillis, /* isRetentionEnabled= */ false);
         }
     }
 
     /**
-     * Groups of subscriptions.
+     * {@code EPSUB} consumer groups.
      *
-     * @param memberTimeoutMillis silence after which a member loses its events; 0: never
+     * @param memberTimeoutMillis how long a member may be silent before its events are reassigned;
+     *     0 for no timeout
      */
     public record Group(int memberTimeoutMillis) {}
 
     /**
-     * Scrubbing: sealed segments are read again to find corruption.
+     * The background scrub, which rereads sealed segments to find corruption.
      *
-     * @param bytesPerSecond most to read; 0 to read nothing
-     * @param intervalHours from the end of one pass to the beginning of the next
+     * @param bytesPerSecond the read rate limit; 0 disables the scrub
+     * @param intervalHours the time from the end of one pass to the start of the next
      */
     public record Scrub(long bytesPerSecond, int intervalHours) {}
 
     /**
-     * Segments. Fixed for the life of a data directory.
+     * The segment size, which is fixed for the lifetime of a data directory.
      *
-     * @param isChosen as that of {@link Partition}
+     * @param isChosen true if the size was set explicitly; see {@link Partition}
      */
     public record Segment(long sizeBytes, boolean isChosen) {
 
@@ -324,28 +327,28 @@ public record Settings(
     }
 
     /**
-     * Commands that SLOWLOG keeps.
+     * The slow log.
      *
-     * @param slowerThanMicros their shortest duration; -1: none are kept
-     * @param maxLength most commands to keep
+     * @param slowerThanMicros minimum duration of a logged command; -1 disables the log
+     * @param maxLength maximum number of logged commands
      */
     public record SlowLog(int slowerThanMicros, int maxLength) {}
 
     /**
-     * Names of streams, and their groups of workers.
+     * Stream ids and {@code XREADGROUP} consumer groups.
      *
      * @param idsLikeOptions ids that are valid although they look like misspelt command options
-     * @param maxDeliveries after which an entry of a group is set aside; 0: never
+     * @param maxDeliveries deliveries after which an entry is parked; 0 to never park
      */
     public record Stream(Set<String> idsLikeOptions, int maxDeliveries) {
-        /** Settings with which no entry is set aside. */
+        /** Creates settings that never park entries. */
         public Stream(Set<String> idsLikeOptions) {
             this(idsLikeOptions, /* maxDeliveries= */ 0);
         }
     }
 
     /**
-     * Times at which data is forced to the disk.
+     * When data is synced to disk.
      *
      * @param intervalMillis time between two syncs with {@link
      *     io.sierra.storage.SyncPolicy#INTERVAL}
@@ -362,10 +365,10 @@ public record Settings(
     }
 
     /**
-     * Numbers of threads.
+     * Thread pool sizes.
      *
-     * @param subscribe readers of the log for subscriptions, EREAD and EPREAD
-     * @param write bucket writers; divides the number of buckets
+     * @param subscribe threads that read the log for subscriptions, EREAD and EPREAD
+     * @param write bucket writer threads; must divide the number of buckets
      */
     public record Threads(int eventLoops, int read, int subscribe, int write) {
 
@@ -379,13 +382,14 @@ public record Settings(
     }
 
     /**
-     * Entrance for clients by TLS.
+     * The TLS client listener.
      *
-     * @param isOnly whether clients cannot connect otherwise
-     * @param certificate file with the certificate, and in PKCS#12 the key
-     * @param key file with the key; null if it is with the certificate
-     * @param passwordFile file whose first line decrypts the key; null if it is not encrypted
-     * @param clientAuthorities file with authorities for clients' certificates; null: none needed
+     * @param isOnly true if there is no plain listener
+     * @param certificate the certificate file; a PKCS#12 file also holds the key
+     * @param key the private key file; null if the key is in the certificate file
+     * @param passwordFile file whose first line decrypts the key; null if the key is not encrypted
+     * @param clientAuthorities CA certificates for verifying clients; null if clients need no
+     *     certificate
      */
     public record Tls(
             HostAndPort address,

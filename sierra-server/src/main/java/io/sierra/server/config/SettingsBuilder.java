@@ -11,43 +11,46 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns gathered values into settings and reports contradictions. Values that are fixed for the
- * life of a store are taken from the store, unless somebody has chosen others.
+ * Builds {@link Settings} from parsed values and reports contradictions. Values that are fixed for
+ * the lifetime of a store default to those of the existing store.
  */
 final class SettingsBuilder {
     private static final StoreOptions DEFAULTS = StoreOptions.defaults();
 
     private final OptionValues values;
     private final Host host;
-    private final ClusterSettings cluster;
-    private final ListenerSettings listeners;
+    private final ClusterSettingsBuilder cluster;
+    private final ListenerSettingsBuilder listeners;
     private final Optional<MetaFile> store;
 
     /**
-     * Reads the settings from {@code values}.
+     * Creates the builder.
      *
-     * @param warnings receives what the user should know, one line each
+     * @param warnings receives one line per warning
      */
     SettingsBuilder(OptionValues values, Host host, List<String> warnings) {
         this.values = values;
         this.host = host;
-        this.cluster = new ClusterSettings(values, host, warnings);
-        this.listeners = new ListenerSettings(values, host);
+        this.cluster = new ClusterSettingsBuilder(values, host, warnings);
+        this.listeners = new ListenerSettingsBuilder(values, host);
         this.store = storeIn(directory());
     }
 
-    /** The settings, or null if there are problems, including earlier ones. */
+    /** Returns the settings, or null if any error has been recorded, here or earlier. */
     @Nullable Settings build() {
-        checkTogether();
-        Settings.@Nullable Cluster others = cluster.build();
+        checkCounts();
+        Settings.@Nullable Cluster clusterSettings = cluster.build();
         checkLimits();
         checkAccess();
         checkArchive();
         listeners.check();
-        return values.hasProblems() ? null : settings(others);
+        return values.hasProblems() ? null : settings(clusterSettings);
     }
 
-    /** Reads the description of a store. Problems with the store are reported when it is opened. */
+    /**
+     * Reads an existing store's metadata. Errors are ignored here and reported when the store
+     * opens.
+     */
     private static Optional<MetaFile> storeIn(Path directory) {
         try {
             return EventStore.meta(directory);
@@ -57,7 +60,7 @@ final class SettingsBuilder {
     }
 
     /** Reports values that are valid alone but not together. */
-    private void checkTogether() {
+    private void checkCounts() {
         int partitions = partitions();
         int buckets = buckets();
         if (buckets > partitions) {
@@ -105,7 +108,7 @@ final class SettingsBuilder {
         }
     }
 
-    /** Authorization. Stores from releases without users stay open to other machines. */
+    /** Builds the access settings. Stores from releases without users default to unprotected. */
     private Settings.Access access() {
         return new Settings.Access(
                 get(Options.ACCESS_PASSWORD).orElse(null),
@@ -114,7 +117,7 @@ final class SettingsBuilder {
                         .orElseGet(() -> store.isEmpty() || store.get().madeSinceUsers()));
     }
 
-    private Settings settings(Settings.@Nullable Cluster others) {
+    private Settings settings(Settings.@Nullable Cluster clusterSettings) {
         return new Settings(
                 directory(),
                 access(),
@@ -123,7 +126,7 @@ final class SettingsBuilder {
                 new Settings.Bucket(buckets()),
                 new Settings.Cache(
                         get(Options.CACHE_CAPACITY_BYTES), get(Options.CACHE_MAPPED_FILES)),
-                others,
+                clusterSettings,
                 new Settings.Erase(get(Options.ERASE_DELAY_MS), get(Options.RETENTION_ENABLED)),
                 new Settings.Group(get(Options.GROUP_MEMBER_TIMEOUT_MS)),
                 limits(),
@@ -199,14 +202,17 @@ final class SettingsBuilder {
     }
 
     /**
-     * Buckets of a new store: one for each writing thread. Each has a file of its own to be synced,
-     * so with more of them a thread syncs more often for fewer appends.
+     * Returns the bucket count of a new store: one per writer thread. Each bucket syncs its own
+     * file, so more buckets would mean more syncs for the same appends.
      */
     private int newBuckets() {
         return get(Options.THREADS_WRITE).orElse(BucketAgents.suiting(host.processors()));
     }
 
-    /** Writing threads, adjusted to divide the buckets if the user has not chosen those. */
+    /**
+     * Returns the number of writer threads, reduced if necessary to divide an existing store's
+     * bucket count.
+     */
     private int writeThreads() {
         Optional<Integer> chosen = get(Options.THREADS_WRITE);
         boolean exactly = get(Options.BUCKET_COUNT).isPresent() || store.isEmpty();

@@ -2,7 +2,7 @@ package io.sierra.server.config;
 
 import java.util.List;
 
-/** Settings are wrong. The message names all of them, so that one start finds them all. */
+/** One or more settings are invalid. The message lists all of them, so one startup finds all. */
 public final class SettingsException extends Exception {
     private static final long serialVersionUID = 1L;
 

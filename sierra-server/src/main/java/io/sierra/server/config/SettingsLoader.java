@@ -18,11 +18,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers settings from all their sources: defaults, then a file, then the environment, then this
- * node's entry in the file's {@code [[nodes]]}, then flags; a later one wins.
+ * Loads settings from all sources, in increasing precedence: defaults, a file, the environment,
+ * this node's entry in the file's {@code [[nodes]]}, and command-line flags.
  */
 public final class SettingsLoader {
-    /** Variables of the launcher whose names begin like those of settings. */
+    /** Launcher variables that share the {@code SIERRA_} prefix but are not settings. */
     private static final List<String> OTHER_VARIABLES =
             List.of("SIERRA_JAVA_OPTS", "SIERRA_HEAP", Host.INSTALLATION);
 
@@ -36,20 +36,20 @@ public final class SettingsLoader {
     }
 
     /**
-     * Settings, and warnings for the user.
+     * The loaded settings and any warnings for the user.
      *
      * @param warnings one line each
      */
     public record Loaded(Settings settings, List<String> warnings) {}
 
     /**
-     * Gathers and checks all settings.
+     * Loads and validates all settings.
      *
-     * @param configFile the only file to read; null to look for {@code sierra.toml} and the like in
-     *     the working directory, then in the user's configuration directory, then in the one of the
-     *     installation
-     * @param flags values of the command line by key; flags that were not given are absent
-     * @throws SettingsException with everything that is wrong
+     * @param configFile the only file to read; null to search for {@code sierra.toml} or another
+     *     format in the working directory, the user's configuration directory and the installation,
+     *     in that order
+     * @param flags command-line values by key; flags that were not given are absent
+     * @throws SettingsException listing every invalid setting
      */
     public static Loaded load(Host host, @Nullable Path configFile, Map<String, String> flags)
             throws SettingsException {
@@ -57,7 +57,7 @@ public final class SettingsLoader {
         return new Loaded(config.settings(), config.warnings());
     }
 
-    /** Like {@link #load}, with the settings that {@link Settings} has no component for. */
+    /** Like {@link #load}, but includes the settings that {@link Settings} has no component for. */
     public static ServerConfig loadConfig(
             Host host, @Nullable Path configFile, Map<String, String> flags)
             throws SettingsException {
@@ -74,7 +74,7 @@ public final class SettingsLoader {
                 settings,
                 loader.warnings,
                 Duration.ofSeconds(parsed.get(Options.ARCHIVE_GRACE_SECONDS)),
-                EffectiveValues.of(parsed, settings));
+                EffectiveValueFormatter.of(parsed, settings));
     }
 
     private ConfigFile readFile(@Nullable Path named, Map<String, String> flags) {
@@ -110,8 +110,9 @@ public final class SettingsLoader {
     }
 
     /**
-     * Finds the configuration of the installation, for users who have none of their own. It may
-     * contain a password, so not everybody can read it, and a store elsewhere does not need it.
+     * Finds the installation's configuration file, the fallback for users without their own. The
+     * file may contain a password and thus be unreadable; it is then skipped if a data directory is
+     * given.
      */
     private @Nullable Path findInstalled(Map<String, String> flags) {
         List<Path> found = host.installedConfigDirectory().map(ConfigFile::in).orElse(List.of());
@@ -145,7 +146,9 @@ public final class SettingsLoader {
         }
     }
 
-    /** Addresses of the nodes in a file, as far as it has them. */
+    /**
+     * Returns the cluster addresses that the file's {@code [[nodes]]} entries set, comma-separated.
+     */
     private static String addressesIn(ConfigFile file) {
         return file.nodes().stream()
                 .map(entry -> entry.get("network.cluster_address"))
@@ -183,7 +186,7 @@ public final class SettingsLoader {
         return found;
     }
 
-    /** The node's entry in a file. A wrong index is reported when the settings are built. */
+    /** Returns this node's {@code [[nodes]]} entry. An invalid index is reported later. */
     private static Map<String, RawValue> entryOf(ConfigFile file, @Nullable RawValue index) {
         int number;
         try {
@@ -208,7 +211,7 @@ public final class SettingsLoader {
                                 + " ("
                                 + value.origin()
                                 + "): unknown setting"
-                                + UnusualCharacters.hintFor("the name", key)
+                                + UnusualCharacterHints.hintFor("the name", key)
                                 + hint(key, Options.ALL.keySet()));
             }
         });
@@ -226,14 +229,14 @@ public final class SettingsLoader {
                 : "; this is a section with the settings " + group;
     }
 
-    /** Warns of keys without effect, except those left at their defaults, which ask for nothing. */
+    /** Warns about settings that have no effect, unless they are set to their defaults. */
     private void warnOfUnusedKeys(Settings settings) {
-        boolean isAlone = settings.cluster() == null;
+        boolean isSingleNode = settings.cluster() == null;
         String keys =
                 Options.ALL.values().stream()
                         .filter(option ->
                                 !option.isUsed()
-                                        || (isAlone && Options.OF_CLUSTERS.contains(option)))
+                                        || (isSingleNode && Options.CLUSTER_ONLY.contains(option)))
                         .filter(this::isChanged)
                         .map(option ->
                                 option.key()

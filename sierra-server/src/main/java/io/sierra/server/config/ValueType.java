@@ -3,21 +3,21 @@ package io.sierra.server.config;
 import java.util.Set;
 
 /**
- * The values that an option takes. All sources deliver text, so that a value means the same in a
- * file, in the environment and on the command line.
+ * Parses and describes the values of an option. Every source supplies text, so a value means the
+ * same in a file, in the environment and on the command line.
  */
 interface ValueType<T> {
 
     /**
-     * Reads a value.
+     * Parses a value.
      *
-     * @throws IllegalArgumentException if it is none of those allowed
+     * @throws IllegalArgumentException if the value is not allowed
      */
     T parse(String text);
 
-    /** Forms that the value may have in a file. */
+    /** Returns the syntactic forms that the value may have in a file. */
     Set<RawValue.Form> forms();
 
-    /** Description of the allowed values, with their unit, to follow the words "must be". */
+    /** Describes the allowed values and their unit, to complete the phrase "must be". */
     String allowed();
 }

@@ -9,15 +9,15 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The kinds of values that options take. */
+/** Factory methods for the {@link ValueType}s of options. */
 final class ValueTypes {
-    /** Word for a value that is determined at start. */
+    /** The keyword for a value that the server determines at startup. */
     static final String AUTO = "auto";
 
-    /** Word for no value. */
+    /** The keyword that disables an option. */
     static final String OFF = "off";
 
-    /** Examples for messages about wrong addresses. */
+    /** Examples for error messages about cluster addresses. */
     static final String CLUSTER_ADDRESSES = "10.0.0.1:7000 or /ip4/10.0.0.1/tcp/7000";
 
     private static final Set<RawValue.Form> ONE_VALUE =
@@ -28,10 +28,10 @@ final class ValueTypes {
 
     private ValueTypes() {}
 
-    private record Described<T>(
+    private record SimpleValueType<T>(
             String allowed, Set<RawValue.Form> forms, Function<String, T> parser)
             implements ValueType<T> {
-        Described(String allowed, Function<String, T> parser) {
+        SimpleValueType(String allowed, Function<String, T> parser) {
             this(allowed, ONE_VALUE, parser);
         }
 
@@ -42,7 +42,7 @@ final class ValueTypes {
     }
 
     static ValueType<Boolean> bool() {
-        return new Described<>(
+        return new SimpleValueType<>(
                 "true or false",
                 text ->
                         switch (text.toLowerCase(Locale.ROOT)) {
@@ -52,17 +52,17 @@ final class ValueTypes {
                         });
     }
 
-    /** A whole number, both ends inclusive; {@code unit} may be empty. */
+    /** An integer in an inclusive range; {@code unit} may be empty. */
     static ValueType<Integer> integer(int min, int max, String unit) {
         String ofUnit = unit.isEmpty() ? "" : " of " + unit;
-        return new Described<>(
+        return new SimpleValueType<>(
                 "a whole number" + ofUnit + ", " + min + " to " + max,
                 text -> Math.toIntExact(inRange(Long.parseLong(text), min, max)));
     }
 
-    /** A number of bytes, both ends inclusive. */
+    /** A byte size in an inclusive range. */
     static ValueType<Long> bytes(long min, long max) {
-        return new Described<>(
+        return new SimpleValueType<>(
                 "a size, "
                         + ByteSize.format(min)
                         + " to "
@@ -77,7 +77,7 @@ final class ValueTypes {
 
     static <E extends Enum<E>> ValueType<E> oneOf(Class<E> type, Function<E, String> name) {
         List<E> constants = List.of(type.getEnumConstants());
-        return new Described<>(
+        return new SimpleValueType<>(
                 constants.stream().map(name).collect(Collectors.joining(", ")),
                 text ->
                         constants.stream()
@@ -87,9 +87,9 @@ final class ValueTypes {
     }
 
     static ValueType<Path> path() {
-        return new Described<>(
+        return new SimpleValueType<>(
                 "a path",
-                Set.of(RawValue.Form.TEXT), // 0100 would be another directory
+                Set.of(RawValue.Form.TEXT), // as a number, 0100 would name another directory
                 text -> {
                     if (text.isEmpty()) {
                         throw new IllegalArgumentException("empty");
@@ -99,13 +99,13 @@ final class ValueTypes {
     }
 
     static ValueType<HostAndPort> address() {
-        return new Described<>(
+        return new SimpleValueType<>(
                 "an address and a port like 0.0.0.0:9090 or [::1]:9090", HostAndPort::parse);
     }
 
-    /** The values of {@code type}, or {@value #OFF} for none. */
+    /** A value of {@code type}, or {@value #OFF}, which parses as empty. */
     static <T> ValueType<Optional<T>> offOr(ValueType<T> type) {
-        return new Described<>(
+        return new SimpleValueType<>(
                 type.allowed() + ", or \"off\"",
                 type.forms(),
                 text ->
@@ -114,16 +114,16 @@ final class ValueTypes {
                                 : Optional.of(type.parse(text)));
     }
 
-    /** An address of a node, or none if the server is to choose it. Parsed when it is used. */
+    /** A cluster address, or empty if the server should choose. The address is parsed on use. */
     static ValueType<Optional<String>> clusterAddress() {
-        return new Described<>(
+        return new SimpleValueType<>(
                 "an address, or \"auto\"",
                 text -> ClusterAddress.isAutomatic(text) ? Optional.empty() : Optional.of(text));
     }
 
-    /** Any number of addresses of nodes, in files as an array, elsewhere with commas between. */
+    /** A list of cluster addresses: an array in files, comma-separated elsewhere. */
     static ValueType<List<HostAndPort>> clusterAddresses() {
-        return new Described<>(
+        return new SimpleValueType<>(
                 "a list of addresses like " + CLUSTER_ADDRESSES,
                 TEXT_OR_LIST,
                 text ->
@@ -135,26 +135,26 @@ final class ValueTypes {
                                         .toList());
     }
 
-    /** A path; an empty text is none. */
+    /** A path, or empty for an empty string. */
     static ValueType<Optional<Path>> pathOrNone() {
         ValueType<Path> path = path();
-        return new Described<>(
+        return new SimpleValueType<>(
                 path.allowed(),
                 path.forms(),
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(path.parse(text)));
     }
 
-    /** A text that is never shown; an empty one is none. */
+    /** A string that is never displayed, or empty for an empty string. */
     static ValueType<Optional<String>> secret() {
-        return new Described<>(
+        return new SimpleValueType<>(
                 "a string",
-                Set.of(RawValue.Form.TEXT), // a number would lose the way it was written
+                Set.of(RawValue.Form.TEXT), // a number would lose its original spelling
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(text));
     }
 
-    /** Any number of words, in files as an array, elsewhere with commas between them. */
+    /** A set of words: an array in files, comma-separated elsewhere. */
     static ValueType<Set<String>> words() {
-        return new Described<>(
+        return new SimpleValueType<>(
                 "a list of words",
                 TEXT_OR_LIST,
                 text ->
@@ -165,10 +165,10 @@ final class ValueTypes {
                                         .collect(Collectors.toUnmodifiableSet()));
     }
 
-    /** Any number of ids, in files as an array, elsewhere with commas between them. */
+    /** A list of ids: an array in files, comma-separated elsewhere. */
     static ValueType<List<Integer>> ids() {
         ValueType<Integer> id = integer(0, 65_535, "");
-        return new Described<>(
+        return new SimpleValueType<>(
                 "a list of ids, 0 to 65535",
                 Set.of(RawValue.Form.TEXT, RawValue.Form.LITERAL, RawValue.Form.LIST),
                 text ->
@@ -177,9 +177,9 @@ final class ValueTypes {
                                 : Stream.of(text.split(",", -1)).map(id::parse).toList());
     }
 
-    /** The values of {@code type}, or {@value #AUTO} for none. */
+    /** A value of {@code type}, or {@value #AUTO}, which parses as empty. */
     static <T> ValueType<Optional<T>> autoOr(ValueType<T> type) {
-        return new Described<>(
+        return new SimpleValueType<>(
                 type.allowed() + ", or \"auto\"",
                 type.forms(),
                 text ->

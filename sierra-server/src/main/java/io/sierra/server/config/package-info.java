@@ -1,4 +1,7 @@
-/** Settings: every option with its unit, range and default, and where their values come from. */
+/**
+ * Server settings: their types, ranges, defaults and sources. Start at {@link
+ * io.sierra.server.config.SettingsLoader}; {@code Options} lists every setting.
+ */
 @NullMarked
 package io.sierra.server.config;
 

@@ -1,24 +1,27 @@
 package io.sierra.server.groups;
 
 /**
- * A stream that a group has set aside, from the event on that ended its members.
+ * A stream that a consumer group has parked, starting at a poison event.
  *
- * @param version of that event
- * @param sequence in its partition from which on the stream's events are not acknowledged
- * @param atMillis when it was set aside
+ * @param version the stream version of the poison event
+ * @param sequence the partition sequence from which the stream's events are unacknowledged
+ * @param atMillis when the stream was parked
  */
 public record AsideStream(String id, long version, long sequence, long atMillis, State state) {
-    /** Steps of a stream on its way back. */
+    /** The stages from parking to redelivery. */
     public enum State {
-        /** No member gets its events. */
+        /** Parked: no member receives the stream's events. */
         WAITING,
-        /** It is to be given out again, once its partition has been handed over. */
+        /** Redelivery is requested, and starts when the partition is next handed over. */
         DUE,
-        /** Its events are given out until it has caught up with its partition. */
+        /**
+         * The stream's events are being redelivered, until the stream catches up with its
+         * partition.
+         */
         RETURNING
     }
 
-    /** Whether it waits for somebody to give it out again. */
+    /** Returns true if the stream is parked and no redelivery has been requested. */
     public boolean isWaiting() {
         return state == State.WAITING;
     }

@@ -18,16 +18,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * State of a group: its members, which of them reads which partition, and up to where. Every change
- * makes a new state. Each event of the group's stream holds a whole one, so the last event is all
- * that anybody has to read.
+ * The immutable state of an {@code EPSUB} consumer group: members, partition assignments and
+ * checkpoints. Each event of the group's stream holds a complete state, so only the last event has
+ * to be read.
  *
- * @param filter that all members have: what one leaves out, no other gets
- * @param generation of the positions: another one each time somebody sets them, and for each group
- *     that gets the name of a deleted one. Positions of an earlier generation are worth nothing
- * @param partitions by id
- * @param lastTimeout null if no member has ever been removed for its silence
- * @param maxDeliveries that count against an event before it is {@link SetAside}; 0: it never is
+ * @param filter shared by all members, because an event that one member skips reaches no other
+ * @param generation changes whenever the checkpoints are set, or a deleted group's name is reused.
+ *     Checkpoints of an earlier generation are ignored
+ * @param partitions indexed by partition id
+ * @param lastTimeout null if no member has ever timed out
+ * @param maxDeliveries failed deliveries after which an event is {@linkplain SetAside parked}; 0 to
+ *     never park
  */
 public record Group(
         Filter filter,
@@ -37,21 +38,21 @@ public record Group(
         @Nullable Timeout lastTimeout,
         int maxDeliveries) {
     /**
-     * Events that a group reads.
+     * Selects the events that a group reads.
      *
-     * @param names of events, sorted; empty: all
-     * @param streamPrefix empty: all streams
+     * @param names the sorted event names; empty for all events
+     * @param streamPrefix empty for all streams
      */
     public record Filter(List<String> names, String streamPrefix) {}
 
     /**
      * A subscription that belongs to a group.
      *
-     * @param name of its client; may be empty
+     * @param name the client's name; may be empty
      * @param node index of the node that the client is connected to
-     * @param nodeStartMillis start of that node's process: after a restart the member is gone
-     * @param hang null if it acknowledges its events, or has none
-     * @param unreadable ids of partitions that it has lately failed to read
+     * @param nodeStartMillis when that node's process started; a restart ends the membership
+     * @param hang null unless the member has stopped acknowledging its events
+     * @param unreadable ids of the partitions that the member has recently failed to read
      */
     public record Member(
             UUID id,
@@ -64,7 +65,7 @@ public record Group(
             unreadable = Set.copyOf(unreadable);
         }
 
-        /** A member with which all is well. */
+        /** Creates a healthy member. */
         public Member(UUID id, String name, int node, long nodeStartMillis) {
             this(id, name, node, nodeStartMillis, /* hang= */ null, Set.of());
         }
@@ -75,33 +76,34 @@ public record Group(
     }
 
     /**
-     * A long time in which a member has had events and acknowledged none.
+     * A stall: a member has held events for a long time without acknowledging any.
      *
-     * @param client its name, or its address if it has none
+     * @param client the client's name, or its address if it has no name
      */
     public record Hang(String client, long sinceMillis) {}
 
     /**
-     * Removal of a member that had events and was silent.
+     * The removal of a member that held events and timed out.
      *
-     * @param client its name, or its address if it has none
+     * @param client the client's name, or its address if it has no name
      */
     public record Timeout(String client, long atMillis) {}
 
     /**
-     * A partition.
+     * The assignment and checkpoint of one partition.
      *
-     * @param next sequence up to which all events have been acknowledged, exclusive; but for those
-     *     of streams that are set aside
-     * @param owner member that reads it; null if there is none
+     * @param next all events before this sequence are acknowledged, except those of parked streams
+     * @param owner the member that reads the partition; null if unassigned
      */
     public record Share(long next, @Nullable UUID owner, SetAside aside) {
-        /** A partition in which nothing is set aside. */
+        /** Creates the state of a partition without parked streams. */
         public Share(long next, @Nullable UUID owner) {
             this(next, owner, SetAside.NOTHING);
         }
 
-        /** Sequence before which all events are acknowledged, whatever is set aside. */
+        /**
+         * Returns the sequence before which all events are acknowledged, even in parked streams.
+         */
         public long firstOpen() {
             return aside.firstOpen(next);
         }
@@ -121,7 +123,7 @@ public record Group(
         partitions = List.copyOf(partitions);
     }
 
-    /** A group that sets nothing aside. */
+    /** Creates a group that never parks events. */
     public Group(
             Filter filter,
             long generation,
@@ -131,7 +133,7 @@ public record Group(
         this(filter, generation, members, partitions, lastTimeout, /* maxDeliveries= */ 0);
     }
 
-    /** A group in which no member has timed out. */
+    /** Creates a group in which no member has timed out. */
     public Group(Filter filter, long generation, List<Member> members, List<Share> partitions) {
         this(filter, generation, members, partitions, /* lastTimeout= */ null);
     }
@@ -140,7 +142,7 @@ public record Group(
         return new Group(filter, generation, newMembers, newPartitions, lastTimeout, maxDeliveries);
     }
 
-    /** A group without members. */
+    /** Returns a group without members, at the given checkpoints. */
     static Group startingAt(long[] positions, Filter filter, long generation) {
         List<Share> partitions = new ArrayList<>(positions.length);
         for (long next : positions) {
@@ -157,12 +159,12 @@ public record Group(
         return members.stream().filter(known -> known.id().equals(id)).findAny().orElse(null);
     }
 
-    /** Whether a member with this filter may join: all of them have the same. */
+    /** Returns true if a member with this filter may join. All members must share one filter. */
     boolean admits(Filter wanted) {
         return members.isEmpty() || filter.equals(wanted);
     }
 
-    /** Number of events that no member has acknowledged, given the ends of all partitions. */
+    /** Returns the number of unacknowledged events, given the end of each partition. */
     long lag(long[] ends) {
         long lag = 0;
         for (int id = 0; id < partitions.size(); id++) {
@@ -171,7 +173,7 @@ public record Group(
         return lag;
     }
 
-    /** Partitions of a member, and where it reads on. */
+    /** Returns a member's partitions, each with the sequence at which reading resumes. */
     SortedMap<Integer, Long> partitionsOf(UUID member) {
         SortedMap<Integer, Long> found = new TreeMap<>();
         for (int id = 0; id < partitions.size(); id++) {
@@ -184,16 +186,16 @@ public record Group(
     }
 
     /**
-     * Partitions that some member cannot read. They do not count when the others are divided: a
-     * member that has taken one would hand it back.
+     * Returns the partitions that some member cannot read. They are balanced separately, because
+     * otherwise a member that took one over would hand it back.
      */
-    private Set<Integer> troubled() {
-        Set<Integer> troubled = new HashSet<>();
-        members.forEach(member -> troubled.addAll(member.unreadable()));
-        return troubled;
+    private Set<Integer> degraded() {
+        Set<Integer> degraded = new HashSet<>();
+        members.forEach(member -> degraded.addAll(member.unreadable()));
+        return degraded;
     }
 
-    /** Members at nodes where nobody has failed to read a partition. */
+    /** Returns the members on nodes where no member has failed to read the partition. */
     private List<UUID> readersOf(int partitionId) {
         Set<Integer> failing =
                 members.stream()
@@ -206,24 +208,24 @@ public record Group(
                 .toList();
     }
 
-    /** Ids of the partitions that no member can read, in order. */
+    /** Returns the sorted ids of the partitions that no member can read. */
     public List<Integer> unreadable() {
-        return troubled().stream().filter(id -> readersOf(id).isEmpty()).sorted().toList();
+        return degraded().stream().filter(id -> readersOf(id).isEmpty()).sorted().toList();
     }
 
     /**
-     * Partitions that a member has to hand over: its surplus, those that only others can read, and
-     * those with a stream that is to be given out again.
+     * Returns the partitions that a member must release: its surplus, partitions that only other
+     * members can read, and partitions with a parked stream that is due for redelivery.
      */
-    Set<Integer> toHandOver(UUID member) {
-        Set<Integer> troubled = troubled();
+    Set<Integer> partitionsToRelease(UUID member) {
+        Set<Integer> degraded = degraded();
         Set<Integer> found = new HashSet<>();
         int surplus = surplusOf(member);
         for (int id : partitionsOf(member).reversed().keySet()) {
             if (partitions.get(id).aside().isDue()) {
                 found.add(id);
             }
-            if (troubled.contains(id)) {
+            if (degraded.contains(id)) {
                 List<UUID> readers = readersOf(id);
                 if (!readers.isEmpty() && !readers.contains(member)) {
                     found.add(id);
@@ -235,24 +237,24 @@ public record Group(
         return found;
     }
 
-    /** Number of partitions that a member has to hand over until all have equally many. */
+    /** Returns how many partitions a member must release to balance the group. */
     int surplusOf(UUID member) {
-        Set<Integer> troubled = troubled();
-        Map<UUID, Integer> counts = counts(id -> !troubled.contains(id));
+        Set<Integer> degraded = degraded();
+        Map<UUID, Integer> counts = counts(id -> !degraded.contains(id));
         Integer count = counts.get(member);
         if (count == null) {
             return 0;
         }
         List<UUID> largestFirst = new ArrayList<>(counts.keySet());
         largestFirst.sort(Comparator.comparing(counts::get, Comparator.reverseOrder()));
-        int divided = partitions.size() - troubled.size();
+        int divided = partitions.size() - degraded.size();
         int share = divided / members.size();
         int remainder = divided % members.size();
         int fair = share + (largestFirst.indexOf(member) < remainder ? 1 : 0);
         return Math.max(0, count - fair);
     }
 
-    /** Numbers of partitions, by member in the order in which they came. */
+    /** Counts the selected partitions of each member, in join order. */
     private Map<UUID, Integer> counts(IntPredicate isCounted) {
         Map<UUID, Integer> counts = new LinkedHashMap<>();
         members.forEach(member -> counts.put(member.id(), 0));
@@ -266,45 +268,46 @@ public record Group(
     }
 
     /**
-     * Adds a member, which gets the partitions that nobody reads.
+     * Adds a member, and assigns the unowned partitions.
      *
-     * @param wanted filter that the group {@linkplain #admits admits}
+     * @param wanted a filter that the group {@linkplain #admits admits}
      */
     Group with(Member member, Filter wanted) {
         List<Member> more = new ArrayList<>(members);
         more.add(member);
-        return new Group(wanted, generation, more, partitions, lastTimeout, maxDeliveries).spread();
+        return new Group(wanted, generation, more, partitions, lastTimeout, maxDeliveries)
+                .assignUnowned();
     }
 
-    /** Replaces the state of a member by a newer one. */
+    /** Replaces the state of the member with the same id. */
     Group updated(Member member) {
         return members.contains(member)
                 ? this
                 : with(
                         members.stream()
-                                .map(one -> one.id().equals(member.id()) ? member : one)
+                                .map(each -> each.id().equals(member.id()) ? member : each)
                                 .toList(),
                         partitions);
     }
 
-    /** Removes a member that is silent, whose partitions go to the others. */
+    /** Removes a member that has timed out, and reassigns its partitions. */
     Group timedOut(UUID member, Timeout timeout) {
         return new Group(filter, generation, members, partitions, timeout, maxDeliveries)
-                .without(one -> one.id().equals(member));
+                .without(each -> each.id().equals(member));
     }
 
-    /** Removes members, whose partitions go to the others. */
-    Group without(Predicate<Member> isGone) {
-        List<Member> left = members.stream().filter(isGone.negate()).toList();
+    /** Removes the matching members, and reassigns their partitions. */
+    Group without(Predicate<Member> isDeparted) {
+        List<Member> left = members.stream().filter(isDeparted.negate()).toList();
         if (left.size() == members.size()) {
             return this;
         }
-        return with(left, partitions).spread();
+        return with(left, partitions).assignUnowned();
     }
 
     /**
-     * Moves positions forwards in partitions that this member has; others are left out. A member
-     * whose node was cut off may know less than the group does.
+     * Advances the checkpoints of the partitions that the member owns. Ignores other partitions,
+     * because a member whose node was unreachable may have an outdated assignment.
      */
     Group moved(UUID member, Map<Integer, Long> positions) {
         List<Share> moved = new ArrayList<>(partitions);
@@ -317,7 +320,7 @@ public record Group(
         return with(members, moved);
     }
 
-    /** Hands partitions of this member over to those that have the fewest. */
+    /** Stores checkpoints and reassigns the member's partitions to the least loaded members. */
     Group handedOver(UUID member, Map<Integer, Long> positions) {
         List<Share> free = new ArrayList<>(moved(member, positions).partitions);
         for (int id : positions.keySet()) {
@@ -325,10 +328,10 @@ public record Group(
                 free.set(id, new Share(free.get(id).next(), null, free.get(id).aside()));
             }
         }
-        return with(members, free).spread();
+        return with(members, free).assignUnowned();
     }
 
-    /** Sets all positions, which members notice by the generation. Nothing stays aside. */
+    /** Sets all checkpoints and unparks all streams. The new generation alerts the members. */
     Group setTo(long[] positions) {
         List<Share> set = new ArrayList<>(positions.length);
         for (int id = 0; id < positions.length; id++) {
@@ -337,12 +340,12 @@ public record Group(
         return new Group(filter, generation + 1, members, set, lastTimeout, maxDeliveries);
     }
 
-    /** Streams that are set aside and wait to be given out again. */
+    /** Returns the parked streams for which no redelivery has been requested. */
     public List<AsideStream> waiting() {
-        return asideStreams().filter(AsideStream::isWaiting).toList();
+        return parkedStreams().filter(AsideStream::isWaiting).toList();
     }
 
-    Stream<AsideStream> asideStreams() {
+    Stream<AsideStream> parkedStreams() {
         return partitions.stream().flatMap(share -> share.aside().streams().stream());
     }
 
@@ -351,8 +354,8 @@ public record Group(
     }
 
     /**
-     * Suspects the events with which a member ends. If there is only one, the delivery counts
-     * against it, and the last one that is allowed sets it aside.
+     * Marks the events that a departing member left unacknowledged as suspects. If there is just
+     * one, counts a failed delivery against it, and parks it at the limit.
      */
     Group suspecting(UUID member, Unacknowledged events, long nowMillis) {
         if (maxDeliveries == 0) {
@@ -374,19 +377,19 @@ public record Group(
 
     private Share blaming(Share share, Unacknowledged.Event event, long nowMillis) {
         SetAside aside = share.aside();
-        boolean hasRoom =
-                aside.has(event.stream()) || asideStreams().count() < SetAside.MAX_STREAMS;
-        return hasRoom && aside.deliveriesWith(event) >= maxDeliveries
+        boolean canPark =
+                aside.has(event.stream()) || parkedStreams().count() < SetAside.MAX_STREAMS;
+        return canPark && aside.deliveriesWith(event) >= maxDeliveries
                 ? share.with(aside.with(event, nowMillis)).movedTo(event.sequence() + 1)
                 : share.with(aside.blaming(event));
     }
 
     /**
-     * Has streams that wait given out again.
+     * Requests the redelivery of the chosen parked streams.
      *
-     * @param skips whether each goes on behind the event that it was set aside for
+     * @param skips true to resume each stream after its poison event
      */
-    Group givingOutAgain(Predicate<AsideStream> isChosen, boolean skips) {
+    Group redelivering(Predicate<AsideStream> isChosen, boolean skips) {
         UnaryOperator<AsideStream> change =
                 stream ->
                         stream.isWaiting() && isChosen.test(stream)
@@ -395,23 +398,24 @@ public record Group(
                                 : stream;
         return with(
                 members,
-                partitions.stream().map(one -> one.with(one.aside().withEach(change))).toList());
+                partitions.stream().map(each -> each.with(each.aside().withEach(change))).toList());
     }
 
-    /** Gives each partition that no member has to one of those with the fewest that can read it. */
-    private Group spread() {
-        Set<Integer> troubled = troubled();
-        Map<UUID, Integer> ofSound = counts(id -> !troubled.contains(id));
-        Map<UUID, Integer> ofTroubled = counts(troubled::contains);
+    /** Assigns each unowned partition to the least loaded member that can read it. */
+    private Group assignUnowned() {
+        Set<Integer> degraded = degraded();
+        Map<UUID, Integer> healthyCounts = counts(id -> !degraded.contains(id));
+        Map<UUID, Integer> degradedCounts = counts(degraded::contains);
         List<Share> shared = new ArrayList<>(partitions);
         for (int id = 0; id < shared.size(); id++) {
             UUID owner = shared.get(id).owner();
-            if (owner == null || !ofSound.containsKey(owner)) {
-                Map<UUID, Integer> counts = troubled.contains(id) ? ofTroubled : ofSound;
-                List<UUID> readers = troubled.contains(id) ? readersOf(id) : List.of();
+            if (owner == null || !healthyCounts.containsKey(owner)) {
+                Map<UUID, Integer> counts = degraded.contains(id) ? degradedCounts : healthyCounts;
+                List<UUID> readers = degraded.contains(id) ? readersOf(id) : List.of();
                 UUID next =
                         counts.entrySet().stream()
-                                .filter(one -> readers.isEmpty() || readers.contains(one.getKey()))
+                                .filter(each ->
+                                        readers.isEmpty() || readers.contains(each.getKey()))
                                 .min(Map.Entry.comparingByValue())
                                 .map(Map.Entry::getKey)
                                 .orElse(null);

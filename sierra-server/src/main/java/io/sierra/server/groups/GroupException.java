@@ -3,7 +3,7 @@ package io.sierra.server.groups;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.ErrorReplies;
 
-/** Reason why a group cannot be joined or changed; the message is the error for the client. */
+/** A consumer group cannot be joined or changed. The message is the error reply. */
 public final class GroupException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -11,7 +11,7 @@ public final class GroupException extends Exception {
         super(message, /* cause= */ null, /* enableSuppression= */ false, /* withTrace= */ false);
     }
 
-    /** The refusal that this failure is. */
+    /** Creates the exception with the error reply for a failure. */
     public GroupException(Failure failure) {
         this(ErrorReplies.of(failure));
     }

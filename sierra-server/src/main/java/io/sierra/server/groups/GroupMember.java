@@ -11,40 +11,42 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscription on this node that belongs to a group, which tells it the partitions to read. Only
- * the group's thread calls it. Orders are carried out later, in the sequence in which they came.
+ * A subscription on this node that belongs to a consumer group. Only the group's thread calls these
+ * methods. Instructions take effect asynchronously, in the order of the calls.
  */
 public interface GroupMember {
     /**
-     * A wait for a client that has events to acknowledge.
+     * The period for which a client has had unacknowledged events.
      *
-     * @param client its name, or its address if it has none
-     * @param sinceMillis its last acknowledgement, or the first event after it had none left
-     * @param sinceNanos the same, of {@link System#nanoTime}
-     * @param heardNanos its last command, of {@link System#nanoTime}; not before {@code sinceNanos}
+     * @param client the client's name, or its address if it has no name
+     * @param sinceMillis time of the last acknowledgement, or of the first delivery after the
+     *     client had acknowledged everything
+     * @param sinceNanos the same instant, by {@link System#nanoTime}
+     * @param heardNanos time of the client's last command, by {@link System#nanoTime}; never before
+     *     {@code sinceNanos}
      */
     record Wait(String client, long sinceMillis, long sinceNanos, long heardNanos) {}
 
     /** Random id of the subscription. */
     UUID id();
 
-    /** Name of the client; may be empty. */
+    /** Returns the client's name, which may be empty. */
     String name();
 
-    /** Events that it wants, which are those of all members. */
+    /** Returns the event filter, which is the same for all members of a group. */
     Filter filter();
 
     /**
-     * Reads these partitions from now on. Those that it has already go on where they are.
+     * Assigns partitions to this member. Partitions that it already reads keep their positions.
      *
-     * @param partitions with the sequences to begin at
-     * @param generation if that is another one than before, all begin anew
+     * @param partitions maps each partition id to the sequence to start at
+     * @param generation if it differs from the previous generation, all partitions restart
      */
     void assign(SortedMap<Integer, Long> partitions, long generation);
 
     /**
-     * As {@link #assign(SortedMap, long)}, without the events that are set aside. A partition that
-     * is in another {@linkplain SetAside#round round} than before begins anew.
+     * Like {@link #assign(SortedMap, long)}, but skips parked events. A partition whose {@linkplain
+     * SetAside#round round} has changed restarts.
      *
      * @param shares all partitions of the group, by id
      */
@@ -52,50 +54,52 @@ public interface GroupMember {
         assign(partitions, generation);
     }
 
-    /** {@linkplain SetAside#round Rounds} in which it reads, by partition; 0 is left out. */
+    /**
+     * Returns the {@linkplain SetAside#round round} of each assigned partition, omitting round 0.
+     */
     default Map<Integer, Long> rounds() {
         return Map.of();
     }
 
     /**
-     * Events that it has not acknowledged.
+     * Returns the events that this member has not acknowledged.
      *
-     * @param generation of the group's positions; none if the member's are of another one
+     * @param generation the group's generation; the result is empty if the member is in another
      */
     default Unacknowledged unacknowledged(long generation) {
         return Unacknowledged.NONE;
     }
 
-    /** Stops to read the partitions that others are to have, and goes on with all others. */
+    /** Stops reading the given partitions, so that other members can take them over. */
     void giveUp(Set<Integer> partitionIds);
 
     /**
-     * Partitions that it has given up and whose events are acknowledged, or will hardly be, with
-     * their positions. Empty while an order is under way.
+     * Returns the checkpoints of the released partitions whose events are acknowledged, or are
+     * unlikely ever to be. Empty while an instruction is still in flight.
      *
-     * @param generation of the group's positions; empty if the member's are of another one
+     * @param generation the group's generation; the result is empty if the member is in another
      */
     Map<Integer, Long> givenUp(long generation);
 
     /**
-     * Positions up to which all events have been acknowledged, of all its partitions.
+     * Returns, for each assigned partition, the sequence before which all events are acknowledged.
      *
-     * @param generation of the group's positions; empty if the member's are of another one
+     * @param generation the group's generation; the result is empty if the member is in another
      */
     Map<Integer, Long> positions(long generation);
 
-    /** Whether the positions are worth storing; asking makes them count as stored. */
+    /** Returns true if the checkpoints have advanced since the last call. */
     boolean takeMoved();
 
-    /** The wait for its client; null if all events are acknowledged. */
+    /** Returns how long the client has had unacknowledged events, or null if it has none. */
     @Nullable Wait currentWait();
 
-    /** Ids of the partitions that it has lately failed to read. */
+    /** Returns the ids of the partitions that this member has recently failed to read. */
     Set<Integer> unreadable();
 
-    /** Ends, as the group has gone on without it and cannot take it back. */
+    /** Ends the subscription, because the group has removed this member and cannot readmit it. */
     void exclude();
 
-    /** Ends, as the group has gone on without it after a silence of this length. */
+    /** Ends the subscription, because the client was silent for {@code timeout}. */
     void timeOut(Duration timeout);
 }

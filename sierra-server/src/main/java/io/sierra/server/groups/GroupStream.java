@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stream {@code $group-<name>}, whose last event is the state of the group. Whoever changes the
- * state names the version that the change rests on, so of two changes at a time one is made anew.
+ * The system stream {@code $group-<name>}, whose last event is the state of a consumer group.
+ * Concurrent changes are resolved by expected version and retried.
  */
 final class GroupStream {
     private static final Logger LOG = LoggerFactory.getLogger(GroupStream.class);
@@ -63,9 +63,9 @@ final class GroupStream {
     }
 
     /**
-     * Id of a group's stream.
+     * Returns the id of a group's stream.
      *
-     * @throws IllegalArgumentException if a group cannot have this name; the message says why
+     * @throws IllegalArgumentException if the group name is invalid
      */
     static StreamId idOf(String group) {
         if (group.isEmpty()) {
@@ -78,29 +78,29 @@ final class GroupStream {
         return streamId;
     }
 
-    /** Version that the next event gets if nobody else is faster. */
+    /** Returns the version of the next event, unless another node appends first. */
     long nextVersion() {
         return version + 1;
     }
 
-    /** The state as it was last read or written; null if there is no group. */
+    /** Returns the state that was last read or written, or null if the group does not exist. */
     @Nullable Group group() {
         return group;
     }
 
-    /** Asks other nodes for the end of the partition, which this one may not have heard of. */
-    void findLatest() throws GroupException {
-        findLatest(node, partitionId());
+    /** Waits until this node sees every committed event of the stream's partition. */
+    void awaitLatest() throws GroupException {
+        awaitLatest(node, partitionId());
     }
 
-    static void findLatest(Node node, int partitionId) throws GroupException {
+    static void awaitLatest(Node node, int partitionId) throws GroupException {
         Failure failure = node.awaitLatestEnd(partitionId);
         if (failure != null) {
             throw new GroupException(failure);
         }
     }
 
-    /** Reads the state if anything was appended to the partition. */
+    /** Reloads the state if the partition has new events. */
     void refresh() throws IOException {
         refresh(node.reader());
     }
@@ -111,13 +111,13 @@ final class GroupStream {
 
     private void load(EventReader reader, long end) throws IOException {
         long last = reader.streamVersion(streamId, streamId.defaultPartitionKey(), end);
-        if (last > version) { // readers may not see yet what was written here
+        if (last > version) { // readers may not see this object's own append yet
             readNewest(reader, last, end);
             version = last;
         }
     }
 
-    /** Takes the newest state up to a version. Clients may have appended other events behind it. */
+    /** Loads the newest state up to version {@code last}, skipping events that clients appended. */
     private void readNewest(EventReader reader, long last, long end) throws IOException {
         boolean[] isFound = {false};
         long next = last;
@@ -136,7 +136,7 @@ final class GroupStream {
         }
     }
 
-    /** Takes the state in an event; false if it has none, as a client has made it up. */
+    /** Loads the state from an event; returns false for an invalid event, which a client wrote. */
     private boolean read(EventView event) {
         try {
             group = stateIn(event, node.partitioning().partitionCount());
@@ -151,7 +151,7 @@ final class GroupStream {
         }
     }
 
-    /** Whether a group would take an event for its state. */
+    /** Returns true if the event holds a valid group state. */
     static boolean hasState(EventView event, int partitions) {
         try {
             var _ = stateIn(event, partitions);
@@ -173,9 +173,9 @@ final class GroupStream {
     }
 
     /**
-     * Changes the state, if there is a group.
+     * Changes the state of the group, if the group exists.
      *
-     * @param change returns what it is given if there is nothing to change
+     * @param change returns its argument if there is nothing to change
      */
     void change(UnaryOperator<Group> change) throws GroupException, IOException {
         var _ =

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The payload of a group's events:
+ * The JSON codec for the state of a consumer group:
  *
  * <pre>
  * {"names": [], "prefix": "order-", "generation": 0,
@@ -27,15 +27,15 @@ import java.util.UUID;
  * </pre>
  *
  * {@code next} and {@code owners} have one number for each partition; an owner is the index of a
- * member, or -1. Readers pass over keys that they do not know. These are there only with trouble:
+ * member, or -1. Readers ignore unknown keys. The following keys appear only after a problem:
  *
  * <pre>
  * of a member:  "hang": {"client": "billing-1", "since": 1797930060000}, "unreadable": [2]
  * of the group: "timeout": {"client": "billing-2", "at": 1797930045000}
  * </pre>
  *
- * A group that sets events aside has {@code "max_deliveries": 5}, and for each partition concerned
- * an element of {@code "aside"}:
+ * A group that parks events has {@code "max_deliveries": 5}, and for each affected partition an
+ * element of {@code "aside"}:
  *
  * <pre>
  * {"partition": 1, "next": 90, "round": 6, "suspects_end": 0, "blamed": 0, "deliveries": 0,
@@ -43,15 +43,15 @@ import java.util.UUID;
  *               "state": "WAITING"}]}
  * </pre>
  *
- * The position is here then, and the group's {@code next} stays at the first event that is set
- * aside. So a release that knows nothing of this gives events out again, and loses none.
+ * This element then holds the checkpoint, and the top-level {@code next} stays at the first parked
+ * event. A release without parking therefore redelivers events instead of losing them.
  */
 public final class GroupText {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     private GroupText() {}
 
-    /** Writes a state. */
+    /** Encodes a group state as JSON. */
     public static byte[] write(Group group) {
         ObjectNode root = MAPPER.createObjectNode();
         ArrayNode names = root.putArray("names");
@@ -125,9 +125,9 @@ public final class GroupText {
     }
 
     /**
-     * Reads a state back.
+     * Decodes a group state.
      *
-     * @throws IOException if it is none; the message says what is wrong
+     * @throws IOException if the payload is not a valid state
      */
     public static Group read(byte[] payload) throws IOException {
         try {

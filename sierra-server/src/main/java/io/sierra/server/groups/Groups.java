@@ -30,92 +30,90 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All groups of the store, and the members that are on this node. Its methods may wait for the
- * store, except those that say otherwise.
+ * Manages the store's {@code EPSUB} consumer groups and their members on this node. Methods may
+ * block on the store unless stated otherwise.
  */
 public final class Groups implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
-    private static final long FAREWELL_SECONDS = 5;
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
-    /** Beginning of the names of all groups' streams, in UTF-8. */
+    /** The prefix of all consumer group streams, in UTF-8. */
     public static final byte[] STREAM_PREFIX = GroupStream.PREFIX.getBytes(StandardCharsets.UTF_8);
 
-    /** Names of the events with the states of groups. */
+    /** The names of the events that hold a group's state. */
     public static final List<byte[]> STATE_NAMES = GroupStream.NAMES;
 
-    /**
-     * Default of the silence after which a member loses the events that it has not acknowledged.
-     */
+    /** Default timeout after which a silent member's unacknowledged events are reassigned. */
     public static final Duration DEFAULT_MEMBER_TIMEOUT = Duration.ofSeconds(45);
 
-    /** Most groups that are told of. */
+    /** Maximum number of groups in a listing. */
     private static final int MAX_LISTED = 1000;
 
     private final Node node;
-    private final Presence presence;
+    private final MemberLiveness liveness;
     private final Duration memberTimeout;
 
     /**
-     * Groups with members on this node, by name. A join and the end of a group both compute its
-     * entry, so no join goes to a group whose thread has ended.
+     * The groups with members on this node, by name. Both joining and ending a group's thread use
+     * {@code compute}, so no join reaches a thread that has ended.
      */
-    private final Map<String, LocalGroup> joined = new ConcurrentHashMap<>();
+    private final Map<String, LocalGroupCoordinator> joined = new ConcurrentHashMap<>();
 
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("sierra-group").factory());
 
-    /** The groups of a node's store, with the default timeout. */
+    /** Creates the manager with {@link #DEFAULT_MEMBER_TIMEOUT}. */
     public Groups(Node node) {
         this(node, DEFAULT_MEMBER_TIMEOUT);
     }
 
     /**
-     * The groups of a node's store.
+     * Creates the manager for a node.
      *
-     * @param memberTimeout silence after which a member loses its events; zero: never
+     * @param memberTimeout how long a member may be silent before its events are reassigned; zero
+     *     for no timeout
      */
     public Groups(Node node, Duration memberTimeout) {
         this.node = node;
         this.memberTimeout = memberTimeout;
-        this.presence = new Presence(node);
+        this.liveness = new MemberLiveness(node);
     }
 
-    /** The node whose groups these are. */
     public Node node() {
         return node;
     }
 
     /**
-     * State of a group.
+     * The state and lag of a consumer group.
      *
-     * @param lag events that no member has acknowledged, including those that the group leaves out
+     * @param lag the number of unacknowledged events, including events that the filter excludes
      */
     public record Status(String name, Group group, long lag) {
-        /** Number of partitions that a member reads. */
+        /** Returns the number of partitions assigned to a member. */
         public int countOf(Member member) {
             return group.partitionsOf(member.id()).size();
         }
     }
 
-    /** Positions at which a group without any begins. */
+    /** Supplies the initial checkpoints of a group. */
     public interface Start {
-        /** One for each partition. */
+        /** Returns the starting sequence of each partition. */
         long[] positions() throws GroupException, IOException;
     }
 
     /**
-     * Id of a group's stream, which a user has to be allowed to append to.
+     * Returns the id of a group's stream, for which a user needs append permission.
      *
-     * @throws IllegalArgumentException if a group cannot have this name; the message says why
+     * @throws IllegalArgumentException if the group name is invalid
      */
     public static StreamId streamOf(String name) {
         return GroupStream.idOf(name);
     }
 
     /**
-     * Adds a member, which hears of its partitions soon after.
+     * Adds a member, which receives its partitions shortly afterwards.
      *
-     * @param start for a group without positions
+     * @param start used only if the group does not exist yet
      */
     public void join(String name, GroupMember member, Start start)
             throws GroupException, IOException {
@@ -123,7 +121,7 @@ public final class Groups implements AutoCloseable {
         joined.compute(
                 name,
                 (_, known) -> {
-                    LocalGroup group = known == null ? begin(name) : known;
+                    LocalGroupCoordinator group = known == null ? begin(name) : known;
                     group.joinSoon(member, start, done);
                     return group;
                 });
@@ -131,44 +129,45 @@ public final class Groups implements AutoCloseable {
             done.join();
         } catch (CompletionException e) {
             switch (e.getCause()) {
-                case GroupException refusal -> throw refusal;
+                case GroupException rejection -> throw rejection;
                 case IOException failure -> throw failure;
-                case RuntimeException defect -> throw defect;
+                case RuntimeException bug -> throw bug;
                 case null, default -> throw e;
             }
         }
     }
 
-    /** Removes a member, whose partitions others get. Never blocks. */
+    /** Removes a member; its partitions are reassigned. Never blocks. */
     public void leave(String name, GroupMember member) {
-        LocalGroup group = joined.get(name);
+        LocalGroupCoordinator group = joined.get(name);
         if (group != null) {
             group.leave(member);
         }
     }
 
-    /** Tells members of their partitions now, and not only with the next look. Never blocks. */
+    /** Makes a group update its assignments now instead of at its next poll. Never blocks. */
     public void lookSoon(String name) {
-        LocalGroup group = joined.get(name);
+        LocalGroupCoordinator group = joined.get(name);
         if (group != null) {
-            group.lookSoon();
+            group.reconcileSoon();
         }
     }
 
-    private LocalGroup begin(String name) {
-        LocalGroup group =
-                new LocalGroup(new GroupStream(node, streamOf(name)), presence, memberTimeout);
-        threads.execute(() -> attend(name, group));
+    private LocalGroupCoordinator begin(String name) {
+        LocalGroupCoordinator group =
+                new LocalGroupCoordinator(
+                        new GroupStream(node, streamOf(name)), liveness, memberTimeout);
+        threads.execute(() -> runGroup(name, group));
         return group;
     }
 
-    /** Looks after a group until it has no members here. */
-    private void attend(String name, LocalGroup group) {
+    /** Runs a group's loop until the group has no members on this node. */
+    private void runGroup(String name, LocalGroupCoordinator group) {
         try {
             do {
-                group.pause();
-                group.look();
-            } while (joined.computeIfPresent(name, (_, _) -> group.isOver() ? null : group)
+                group.awaitWork();
+                group.reconcile();
+            } while (joined.computeIfPresent(name, (_, _) -> group.isIdle() ? null : group)
                     != null);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -178,7 +177,7 @@ public final class Groups implements AutoCloseable {
         }
     }
 
-    /** Sets the positions of a group; its members go on there. */
+    /** Sets the checkpoints of a group. Its members resume from the new checkpoints. */
     public void set(String name, Start start) throws GroupException, IOException {
         GroupStream stream = existing(name);
         long[] positions = start.positions();
@@ -186,9 +185,9 @@ public final class Groups implements AutoCloseable {
     }
 
     /**
-     * Tells a group after how many deliveries it sets an event aside.
+     * Sets the number of failed deliveries after which a group parks an event.
      *
-     * @param max 0: never; what is set aside stays so
+     * @param max 0 to stop parking; streams that are already parked stay parked
      */
     public void limitDeliveries(String name, int max) throws GroupException, IOException {
         if (max > 0) {
@@ -198,7 +197,8 @@ public final class Groups implements AutoCloseable {
     }
 
     /**
-     * Counts nodes that are down, too: an older one would drop what it does not know of a state.
+     * Requires every node to support parking, even nodes that are down: an older release would drop
+     * the fields that it does not know from a group's state.
      */
     static void requireOnAllNodes(@Nullable ClusterStatus cluster) throws GroupException {
         if (cluster == null) {
@@ -219,11 +219,11 @@ public final class Groups implements AutoCloseable {
     }
 
     /**
-     * Gives streams that are set aside out again.
+     * Redelivers parked streams.
      *
-     * @param streamId null: all
-     * @param skips whether they go on behind the events that they were set aside for
-     * @return number of these streams
+     * @param streamId the stream to redeliver; null for all parked streams
+     * @param skips true to resume each stream after its poison event
+     * @return the number of streams affected
      */
     public int giveOutAgain(String name, @Nullable StreamId streamId, boolean skips)
             throws GroupException, IOException {
@@ -233,7 +233,7 @@ public final class Groups implements AutoCloseable {
         existing(name)
                 .change(group -> {
                     count[0] = (int) group.waiting().stream().filter(isChosen).count();
-                    return group.givingOutAgain(isChosen, skips);
+                    return group.redelivering(isChosen, skips);
                 });
         return count[0];
     }
@@ -241,7 +241,7 @@ public final class Groups implements AutoCloseable {
     /** Deletes a group, which must not have members. */
     public void delete(String name) throws GroupException, IOException {
         GroupStream stream = existing(name);
-        Group group = present(stream);
+        Group group = withLiveMembers(stream);
         if (group != null && !group.members().isEmpty()) {
             throw new GroupException(
                     "ERR group '%s' has %d members: end their subscriptions first"
@@ -250,15 +250,15 @@ public final class Groups implements AutoCloseable {
         stream.delete();
     }
 
-    /** The group without members whose node is gone; null if there is no group. */
-    private @Nullable Group present(GroupStream stream) {
+    /** Returns the group without the members on unreachable nodes, or null if it does not exist. */
+    private @Nullable Group withLiveMembers(GroupStream stream) {
         Group group = stream.group();
-        return group == null ? null : group.without(member -> !presence.isUp(member));
+        return group == null ? null : group.without(member -> !liveness.isUp(member));
     }
 
     private GroupStream existing(String name) throws GroupException, IOException {
         GroupStream stream = new GroupStream(node, streamOf(name));
-        stream.findLatest();
+        stream.awaitLatest();
         stream.refresh();
         if (stream.group() == null) {
             throw new GroupException("NOTFOUND there is no group '" + name + "'");
@@ -266,14 +266,14 @@ public final class Groups implements AutoCloseable {
         return stream;
     }
 
-    /** All groups, by name, but those whose states are in a partition that is out of service. */
+    /** Returns all groups sorted by name, except groups stored in an offline partition. */
     public List<Status> list() throws IOException {
         EventReader reader = node.reader();
         long[] ends = reader.watermarks(node.partitioning());
         return list(reader, ends, _ -> true);
     }
 
-    /** The groups whose states are on this node, by name. Asks no other node. */
+    /** Returns the groups stored on this node, sorted by name. Contacts no other node. */
     public List<Status> listNearby() throws IOException {
         EventReader reader = node.reader().nearby();
         long[] ends = reader.watermarks(node.partitioning());
@@ -283,17 +283,17 @@ public final class Groups implements AutoCloseable {
     private List<Status> list(EventReader reader, long[] ends, IntPredicate isListed)
             throws IOException {
         long[] listed = new long[ends.length];
-        Arrays.setAll(listed, id -> isListed.test(id) && !isOutOfService(id) ? ends[id] : 0);
+        Arrays.setAll(listed, id -> isListed.test(id) && !isOffline(id) ? ends[id] : 0);
         StreamPage page =
                 reader.listStreams(new StreamRange(STREAM_PREFIX, new byte[0]), MAX_LISTED, listed);
         List<Status> found = new ArrayList<>();
         for (ListedStream stream : page.streams()) {
             GroupStream state = new GroupStream(node, stream.streamId());
             if (stream.partitionId() != state.partitionId()) {
-                continue; // stray events, which earlier releases took
+                continue; // events under another key, which earlier releases accepted
             }
             state.refresh(reader);
-            Group group = present(state);
+            Group group = withLiveMembers(state);
             if (group != null) {
                 String name = stream.streamId().toString().substring(GroupStream.PREFIX.length());
                 found.add(new Status(name, group, group.lag(ends)));
@@ -302,16 +302,16 @@ public final class Groups implements AutoCloseable {
         return found;
     }
 
-    private boolean isOutOfService(int partitionId) {
+    private boolean isOffline(int partitionId) {
         return node.failureOf(partitionId) instanceof Failure.PartitionFailed;
     }
 
-    /** Waits until the store has the positions of the members on this node, which have left. */
+    /** Waits for the final checkpoints of this node's members, which have left, to be stored. */
     @Override
     public void close() {
         threads.shutdown();
         try {
-            if (!threads.awaitTermination(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
+            if (!threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 LOG.warn(
                         "shutdown timed out before the latest acknowledgements of these consumer"
                                 + " groups were stored: {}",

@@ -13,11 +13,11 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * Streams whose newest event has positions: those of groups, and those of the Java client's
- * processors. Without that event all work would be done again.
+ * Helpers for checkpoint streams: the streams of consumer groups and of the Java client's
+ * processors. Losing the newest checkpoint would cause all events to be processed again.
  */
 public final class PositionStreams {
-    /** What a refusal says if only the newest positions were to be erased. */
+    /** The error text for an attempt to erase only the newest checkpoint. */
     public static final String STAYS = StreamTrim.CHECKPOINT_STAYS;
 
     private static final Set<String> GROUP_EVENTS =
@@ -25,29 +25,29 @@ public final class PositionStreams {
 
     private static final int KEPT_STATES = 4;
 
-    /** Most states that are read at once. */
+    /** Maximum number of states that one call reads. */
     private static final int MAX_OUTDATED = 50_000;
 
     private PositionStreams() {}
 
-    /** Whether this may be the stream of a group or processor, by its name. */
+    /** Returns true if the name is that of a group's or a processor's checkpoint stream. */
     public static boolean isOne(String stream) {
         return CheckpointStreams.contains(stream);
     }
 
-    /** Whether an event has positions. */
+    /** Returns true if an event with this stream and name is a checkpoint. */
     public static boolean hasPositions(String stream, String eventName) {
         return CheckpointStreams.isCheckpoint(stream, eventName);
     }
 
-    /** Whether this may be the stream of a processor, by its name. */
+    /** Returns true if the name is that of a processor's checkpoint stream. */
     public static boolean isOfProcessor(String stream) {
         return CheckpointStreams.isOfProcessor(stream);
     }
 
     /**
-     * Version of the newest event with positions, whatever clients have appended behind it; {@link
-     * Long#MAX_VALUE} if there is none.
+     * Returns the version of the newest checkpoint, skipping later events from clients, or {@link
+     * Long#MAX_VALUE} if there is no checkpoint.
      */
     public static long lastPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
@@ -55,7 +55,7 @@ public final class PositionStreams {
         return CheckpointStreams.lastCheckpoint(reader, streamId, key, watermark);
     }
 
-    /** Version of a stream's newest event if that has positions, else {@link Long#MAX_VALUE}. */
+    /** Returns the stream's last version if that is a checkpoint, else {@link Long#MAX_VALUE}. */
     public static long newestPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
@@ -63,9 +63,9 @@ public final class PositionStreams {
     }
 
     /**
-     * Exclusive end of the versions of a group's stream that nobody needs: states before the newest
-     * few, up to the first event of a client. A node that reads the newest state may know an
-     * earlier end of the stream, so that one alone is not enough.
+     * Returns the exclusive version up to which a group's stream can be trimmed: all states except
+     * the newest few, but no event of a client. Keeping one state is not enough, because a lagging
+     * node may read at an earlier end of the stream.
      */
     public static long outdatedEnd(Node node, StreamId streamId) throws IOException {
         EventReader reader = node.reader();

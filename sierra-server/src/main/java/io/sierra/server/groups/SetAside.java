@@ -7,35 +7,37 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * What a group has set aside in one partition, and what it suspects there.
+ * The parked streams and suspected poison events of a consumer group in one partition.
  *
- * <p>An acknowledgement covers many events, so a member that ends with several does not tell which
- * one was to blame. All of them become suspects, which the next member gets one at a time. Only a
- * delivery that was a member's only open one counts against an event.
+ * <p>An acknowledgement covers many events, so when a member ends with several unacknowledged
+ * events, the cause is unknown. All of them become suspects, which the next member receives one at
+ * a time. A failed delivery counts against an event only if it was the member's only unacknowledged
+ * event.
  *
- * <p>The position of the partition passes a stream that is set aside. To give the stream out again
- * the partition is read once more from the stream's sequence, and up to the position only for that
- * stream. So its events keep their order, and none of them is kept in memory.
+ * <p>The partition's checkpoint advances past a parked stream. To redeliver the stream, the
+ * partition is reread from the stream's sequence, delivering only that stream up to the checkpoint.
+ * The stream's events thus keep their order, and none is held in memory.
  *
- * @param round number of the changes that a member has to know before it reads on. Each comes with
- *     a hand-over. Positions of an earlier round are worth nothing: they passed other streams
- * @param suspectsEnd exclusive end of the sequences that are given out one at a time; 0: none
- * @param blamed sequence of the event that {@code deliveries} are of
- * @param deliveries that have counted against it; 0 if no event is blamed
+ * @param round counts the changes that a member must know of before it continues to read; each
+ *     comes with a handover. Checkpoints of an earlier round are ignored, because they skipped
+ *     different streams
+ * @param suspectsEnd events before this sequence are delivered one at a time; 0 for none
+ * @param blamed the sequence of the event to which {@code deliveries} refers
+ * @param deliveries the failed deliveries of that event; 0 if no event is blamed
  */
 public record SetAside(
         long round, long suspectsEnd, long blamed, int deliveries, List<AsideStream> streams) {
-    /** A partition in which nothing has ever happened. */
+    /** The state of a partition that has never had a suspect or a parked stream. */
     public static final SetAside NOTHING = new SetAside(0, 0, 0, 0, List.of());
 
-    /** Most streams that a group sets aside: each of its states names them all. */
+    /** Maximum number of parked streams per group, because every stored state lists them all. */
     public static final int MAX_STREAMS = 100;
 
     public SetAside {
         streams = List.copyOf(streams);
     }
 
-    /** Sequence at which a member begins to read, given the position of the partition. */
+    /** Returns the sequence at which a member starts to read, given the partition's checkpoint. */
     long start(long next) {
         return streams.stream()
                 .filter(stream -> stream.state() == State.RETURNING)
@@ -43,7 +45,7 @@ public record SetAside(
                 .reduce(next, Math::min);
     }
 
-    /** Sequence before which the events of all streams are acknowledged. */
+    /** Returns the sequence before which all events are acknowledged, even in parked streams. */
     long firstOpen(long next) {
         return streams.stream().mapToLong(AsideStream::sequence).reduce(next, Math::min);
     }
@@ -52,27 +54,27 @@ public record SetAside(
         return streams.stream().anyMatch(known -> known.id().equals(stream));
     }
 
-    /** Whether a stream waits for the partition to be handed over. */
+    /** Returns true if a stream's redelivery is waiting for the partition to be handed over. */
     boolean isDue() {
         return streams.stream().anyMatch(stream -> stream.state() == State.DUE);
     }
 
-    /** Deliveries that count against an event, if one more does. */
+    /** Returns the event's number of failed deliveries after one more failure. */
     int deliveriesWith(Event event) {
         return event.sequence() == blamed ? deliveries + 1 : 1;
     }
 
-    /** Suspects the events before a sequence. */
+    /** Marks the events before sequence {@code end} as suspects. */
     SetAside suspecting(long end) {
         return new SetAside(round + 1, Math.max(suspectsEnd, end), blamed, deliveries, streams);
     }
 
-    /** Counts a delivery against an event. */
+    /** Counts a failed delivery against an event. */
     SetAside blaming(Event event) {
         return new SetAside(round, suspectsEnd, event.sequence(), deliveriesWith(event), streams);
     }
 
-    /** Sets an event aside with its stream. */
+    /** Parks an event and the rest of its stream. */
     SetAside with(Event event, long nowMillis) {
         List<AsideStream> more = new ArrayList<>(streams);
         more.removeIf(known -> known.id().equals(event.stream()));
@@ -86,33 +88,33 @@ public record SetAside(
         return new SetAside(round, suspectsEnd, 0, 0, more);
     }
 
-    /** Changes each stream. */
+    /** Applies a change to each parked stream. */
     SetAside withEach(UnaryOperator<AsideStream> change) {
         return new SetAside(
                 round, suspectsEnd, blamed, deliveries, streams.stream().map(change).toList());
     }
 
-    /** Begins to give out the streams that are due, as no member reads the partition now. */
+    /** Starts the requested redeliveries. Called while no member reads the partition. */
     SetAside handedOver(long next) {
         if (!isDue()) {
             return this;
         }
         List<AsideStream> left =
                 streams.stream()
-                        .map(one ->
-                                one.state() == State.DUE
-                                        ? one.with(State.RETURNING, one.sequence())
-                                        : one)
-                        .filter(one -> one.isWaiting() || one.sequence() < next)
+                        .map(parked ->
+                                parked.state() == State.DUE
+                                        ? parked.with(State.RETURNING, parked.sequence())
+                                        : parked)
+                        .filter(parked -> parked.isWaiting() || parked.sequence() < next)
                         .toList();
         return new SetAside(round + 1, suspectsEnd, blamed, deliveries, left);
     }
 
     /**
-     * Notes a member's progress, and forgets the streams that have caught up.
+     * Records a member's progress, and removes the redelivered streams that have caught up.
      *
-     * @param acknowledged exclusive end of what the member has read and acknowledged
-     * @param next position of the partition, which is not before that
+     * @param acknowledged exclusive end of the sequences that the member has acknowledged
+     * @param next the partition's checkpoint; at least {@code acknowledged}
      */
     SetAside moved(long acknowledged, long next) {
         List<AsideStream> left = new ArrayList<>();

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the streams that any group of the store has set aside. Once it has read all groups, it
- * waits only for those that may set something aside. For one thread.
+ * Finds the streams that any consumer group has parked. After the first full read, waits for the
+ * leader only for groups that can park streams. Not thread-safe.
  */
 public final class SetAsideStreams {
     private static final Logger LOG = LoggerFactory.getLogger(SetAsideStreams.class);
@@ -26,17 +26,16 @@ public final class SetAsideStreams {
     private final Map<StreamId, GroupStream> groups = new HashMap<>();
     private boolean hasReadAll;
 
-    /** A stream in one partition: others may have the same name. */
+    /** A stream id within one partition. Other partitions may have a stream with the same id. */
     public record Place(int partitionId, String stream) {}
 
-    /** Prepares the search; reads nothing yet. */
     public SetAsideStreams(Node node) {
         this.node = node;
     }
 
     /**
-     * The first sequence of each such stream that a group still needs, also while it is given out
-     * again. A group whose own partition is out of service counts as it was last read.
+     * Returns the first sequence that a group still needs from each parked stream, including
+     * streams being redelivered. For a group in an offline partition, uses the last state read.
      */
     public Map<Place, Long> firstSequences() throws GroupException, IOException {
         if (hasReadAll) {
@@ -47,8 +46,8 @@ public final class SetAsideStreams {
         }
         Map<Place, Long> firsts = new HashMap<>();
         for (GroupStream stream : groups.values()) {
-            if (setsAside(stream.group()) && isInService(stream.partitionId())) {
-                stream.findLatest();
+            if (usesParking(stream.group()) && isOnline(stream.partitionId())) {
+                stream.awaitLatest();
                 stream.refresh();
             }
             Group group = stream.group();
@@ -59,9 +58,9 @@ public final class SetAsideStreams {
         return firsts;
     }
 
-    private static boolean setsAside(@Nullable Group group) {
+    private static boolean usesParking(@Nullable Group group) {
         return group != null
-                && (group.maxDeliveries() > 0 || group.asideStreams().findAny().isPresent());
+                && (group.maxDeliveries() > 0 || group.parkedStreams().findAny().isPresent());
     }
 
     private static void addFirsts(Group group, Map<Place, Long> firsts) {
@@ -72,11 +71,11 @@ public final class SetAsideStreams {
         }
     }
 
-    /** Asks for the ends first: a node that has just started may not have heard of a group. */
+    /** Reads all groups, after catching up: a node that has just started may be missing a group. */
     private void readAll() throws GroupException, IOException {
         for (int id = 0; id < node.partitioning().partitionCount(); id++) {
-            if (isInService(id)) {
-                GroupStream.findLatest(node, id);
+            if (isOnline(id)) {
+                GroupStream.awaitLatest(node, id);
             }
         }
         readChanged();
@@ -92,7 +91,7 @@ public final class SetAsideStreams {
 
     private void readChanged() throws IOException {
         long[] ends = new long[node.partitioning().partitionCount()];
-        Arrays.setAll(ends, id -> isInService(id) ? node.reader().watermark(id) : 0);
+        Arrays.setAll(ends, id -> isOnline(id) ? node.reader().watermark(id) : 0);
         StreamRange all = new StreamRange(Groups.STREAM_PREFIX, new byte[0]);
         StreamRange rest = all;
         while (rest != null) {
@@ -109,7 +108,7 @@ public final class SetAsideStreams {
         }
     }
 
-    private boolean isInService(int partitionId) {
+    private boolean isOnline(int partitionId) {
         return !(node.failureOf(partitionId) instanceof Failure.PartitionFailed);
     }
 }

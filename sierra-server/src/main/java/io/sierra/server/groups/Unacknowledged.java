@@ -4,15 +4,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events that a member was sent and has not acknowledged.
+ * The events that were sent to a group member and are not acknowledged.
  *
- * @param ends exclusive ends of their sequences, by the id of each partition that has some
- * @param only the event, if there is just one; else null
+ * @param ends the exclusive end sequence of these events, by partition id
+ * @param only the event, if there is exactly one; otherwise null
  */
 public record Unacknowledged(Map<Integer, Long> ends, @Nullable Event only) {
-    /** No events. */
     public static final Unacknowledged NONE = new Unacknowledged(Map.of(), null);
 
-    /** The place of an event in its partition and in its stream. */
+    /** The position of an event in its partition and in its stream. */
     public record Event(int partitionId, long sequence, String stream, long version) {}
 }

@@ -1,4 +1,7 @@
-/** Groups of subscriptions, which share the partitions and keep their positions in the store. */
+/**
+ * Consumer groups for {@code EPSUB}, whose members divide the partitions and keep their checkpoints
+ * in the store. Start at {@link io.sierra.server.groups.Groups}.
+ */
 @NullMarked
 package io.sierra.server.groups;
 

@@ -5,7 +5,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ListedStream;
 
-/** A stream under one partition key: the same name may be in several partitions. */
+/** A stream id with its partition key. The same id can exist in several partitions. */
 record KeyedStream(StreamId id, PartitionKey key) {
     static KeyedStream of(EventView event) {
         byte[] name = new byte[event.streamIdLengthBytes()];

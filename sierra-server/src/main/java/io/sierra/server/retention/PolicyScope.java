@@ -7,14 +7,15 @@ import java.io.IOException;
 /**
  * Decides whether a retention policy may delete from a stream.
  *
- * <p>{@link Rules#of} assigns {@code order-1~} to the policy of {@code order-1} by name, because
- * prefix tombstones can exempt streams only by name. That policy deletes from it only if it really
- * holds the snapshots: under a partition key that {@code order-1} has, too.
+ * <p>{@link PolicySet#of} assigns {@code order-1~} to the policy of {@code order-1} by name,
+ * because prefix tombstones can exempt streams only by name. That policy deletes from {@code
+ * order-1~} only if the stream really holds the snapshots, that is, if {@code order-1} exists under
+ * the same partition key.
  */
 final class PolicyScope {
     private PolicyScope() {}
 
-    static boolean includes(Node node, Rules rules, Rule policy, KeyedStream stream)
+    static boolean includes(Node node, PolicySet rules, Rule policy, KeyedStream stream)
             throws IOException {
         if (!policy.equals(rules.of(stream.id()))) {
             return false;

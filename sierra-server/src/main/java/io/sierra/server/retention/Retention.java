@@ -24,87 +24,105 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rules of a store as one node has them, and its work for them. Nothing is trimmed in a store
- * without the feature {@link Features#EXPIRED}, which the first rule gives it. Methods are for any
- * thread and block, except where they say otherwise.
+ * Manages a store's retention policies on one node, and runs the tasks that enforce them. Nothing
+ * is trimmed until the store has the feature {@link Features#EXPIRED}, which the first policy
+ * enables. Methods are thread-safe, and block unless stated otherwise.
  */
 public final class Retention implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
-    /** Pauses between two rounds of orders for the rules by events in one partition. */
-    private static final int PAUSES_FOR_EVENTS = 30;
+    /** Cooldown of a partition after {@code EVENTS} tombstones, in task intervals. */
+    private static final int COUNT_COOLDOWN_INTERVALS = 30;
 
-    /** Pauses between two looks at the streams of groups. */
-    private static final int PAUSES_FOR_GROUPS = 60;
+    /** Time between passes over the {@code $group-} streams, in task intervals. */
+    private static final int GROUP_TRIM_INTERVALS = 60;
 
-    /** Longest time for which other nodes do not see what this one has trimmed in the counts. */
-    private static final long MAX_UNCOUNTED_NANOS = TimeUnit.MINUTES.toNanos(10);
+    /** Maximum delay before this node's counts of expired events are stored for other nodes. */
+    private static final long MAX_COUNT_DELAY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    /** Divisor of the rules' age that gives this time: counts of new rules are watched. */
-    private static final int UNCOUNTED_PART = 10;
+    /**
+     * The delay for storing counts is the policies' age divided by this number, because operators
+     * watch the counts of new policies.
+     */
+    private static final int COUNT_DELAY_DIVISOR = 10;
 
     private final Node node;
     private final RetentionOptions options;
-    private final StoredRules stored;
-    private final Orders orders;
-    private final EventLimits limits;
-    private final GroupStates groups;
-    private final Wishes wishes;
-    private final PeriodicTask worker;
+    private final PolicyStore policyStore;
+    private final TombstoneWriter tombstoneWriter;
+    private final CountRetention countRetention;
+    private final GroupStreamTrimmer groupTrimmer;
+    private final DeferredTrimQueue deferredTrims;
+    private final PeriodicTask mainTask;
 
     /** Null if the node has no segments. */
-    private final @Nullable DayLimits days;
+    private final @Nullable TimeRetention timeRetention;
 
-    /** Thread of the rules by days, whose work may take long. */
-    private final PeriodicTask daysWorker;
+    /** {@code DAYS} policies have their own thread, because their steps can take long. */
+    private final PeriodicTask timeTask;
 
-    /** Whether that thread has read the latest rules once; for it alone. */
-    private boolean knowsDays;
+    /** True once {@link #timeTask} has read the latest policies. Confined to that thread. */
+    private boolean hasTimeTaskSynced;
 
-    /** Rules of the last step; for the worker alone, as all below. */
-    private @Nullable Rules followed;
+    /**
+     * The policies of the last step. This field and those below are confined to {@link #mainTask}.
+     */
+    private @Nullable PolicySet appliedPolicies;
 
-    private long followedSinceNanos;
-    private long countedNanos;
+    private long appliedSinceNanos;
+    private long countsStoredNanos;
 
-    /** A trim that a client asks for. */
+    /** A deferred trim that a client has requested. */
     @FunctionalInterface
     public interface Wish {
-        /** First version of the stream that is to stay. Asked later, on a thread that may wait. */
+        /** Returns the first stream version to keep. Called later, on a thread that may block. */
         long firstToKeep() throws IOException;
     }
 
     /**
-     * Prepares the work for a node; {@link #start} begins it.
+     * Creates the retention service of a node; {@link #start} starts the background tasks.
      *
-     * @param workers groups of workers on streams, whose entries stay
+     * @param workers the {@code XREADGROUP} groups, whose pending entries must not be trimmed
      */
     public Retention(Node node, StreamGroups workers, RetentionOptions options) {
         this.node = node;
         this.options = options;
-        this.stored = new StoredRules(node);
-        this.orders = new Orders(node, stored);
-        Trims trims = new Trims(node, workers);
-        this.limits =
-                new EventLimits(
-                        node, orders, trims, options.pause().multipliedBy(PAUSES_FOR_EVENTS));
-        this.groups =
-                new GroupStates(
-                        node, orders, trims, options.pause().multipliedBy(PAUSES_FOR_GROUPS));
-        this.worker = newTask("sierra-retention", options.pause(), this::step, this::storeCounts);
-        this.wishes = new Wishes(node, stored, orders, trims);
-        this.daysWorker =
+        this.policyStore = new PolicyStore(node);
+        this.tombstoneWriter = new TombstoneWriter(node, policyStore);
+        TrimPlanner trimPlanner = new TrimPlanner(node, workers);
+        this.countRetention =
+                new CountRetention(
+                        node,
+                        tombstoneWriter,
+                        trimPlanner,
+                        options.pause().multipliedBy(COUNT_COOLDOWN_INTERVALS));
+        this.groupTrimmer =
+                new GroupStreamTrimmer(
+                        node,
+                        tombstoneWriter,
+                        trimPlanner,
+                        options.pause().multipliedBy(GROUP_TRIM_INTERVALS));
+        this.mainTask = newTask("sierra-retention", options.pause(), this::step, this::storeCounts);
+        this.deferredTrims = new DeferredTrimQueue(node, policyStore, tombstoneWriter, trimPlanner);
+        this.timeTask =
                 newTask("sierra-retention-days", options.pause(), this::stepDays, () -> false);
         SegmentAges ages = node.ages();
-        this.days =
+        this.timeRetention =
                 ages == null
                         ? null
-                        : new DayLimits(
-                                node, ages, orders, new Trims(node, workers), daysWorker::throttle);
+                        : new TimeRetention(
+                                node,
+                                ages,
+                                tombstoneWriter,
+                                new TrimPlanner(node, workers),
+                                timeTask::throttle);
     }
 
     private static PeriodicTask newTask(
-            String threadName, Duration interval, Failures.Step step, Failures.Step finalStep) {
+            String threadName,
+            Duration interval,
+            FailureCollector.Step step,
+            FailureCollector.Step finalStep) {
         StepFailureLogger logger = new StepFailureLogger();
         return new PeriodicTask(
                 threadName,
@@ -115,14 +133,14 @@ public final class Retention implements AutoCloseable {
                 });
     }
 
-    /** Starts the threads. To be called once. */
+    /** Starts the background tasks. Call at most once. */
     public void start() {
         node.onShow(this::onShow);
-        worker.start();
-        daysWorker.start();
+        mainTask.start();
+        timeTask.start();
     }
 
-    /** Sets a rule, in the place of one with the same pattern. */
+    /** Sets a retention policy, replacing any policy with the same pattern. */
     public void set(Rule rule, @Nullable String user) throws IOException, RetentionException {
         change("RuleSet", rules -> rules.with(rule), user);
         LOG.info(
@@ -133,14 +151,14 @@ public final class Retention implements AutoCloseable {
     }
 
     /**
-     * Removes the rule with a pattern: its streams follow a shorter one then.
+     * Removes the policy with this pattern. Its streams then follow the next shorter pattern.
      *
-     * @throws RetentionException if there is none: after a slip in the pattern events go on to
-     *     expire
+     * @throws RetentionException if no policy has the pattern, so that a typo does not silently
+     *     leave events expiring
      */
     public void remove(String pattern, @Nullable String user)
             throws IOException, RetentionException {
-        if (stored.latest().rules().find(pattern) == null) {
+        if (policyStore.latest().rules().find(pattern) == null) {
             throw notFound(pattern);
         }
         change("RuleRemoved", rules -> rules.without(pattern), user);
@@ -153,45 +171,46 @@ public final class Retention implements AutoCloseable {
                         .formatted(pattern));
     }
 
-    private void change(String eventName, UnaryOperator<Rules> change, @Nullable String user)
+    private void change(String eventName, UnaryOperator<PolicySet> change, @Nullable String user)
             throws IOException, RetentionException {
-        stored.change(eventName, state -> state.with(change.apply(state.rules())), user);
-        int partitionId = stored.partitionId();
+        policyStore.change(eventName, state -> state.with(change.apply(state.rules())), user);
+        int partitionId = policyStore.partitionId();
         node.awaitVisibleOnAllNodes(partitionId, node.reader().watermark(partitionId));
         onShow(partitionId);
     }
 
-    /** Lets a change count here before it is acknowledged. */
+    /** Applies a policy change on this node before the change is acknowledged. */
     private void onShow(int partitionId) {
-        if (partitionId == stored.partitionId() && hasFeature()) {
+        if (partitionId == policyStore.partitionId() && hasFeature()) {
             try {
-                var _ = stored.refresh();
+                var _ = policyStore.refresh();
             } catch (IOException | RetentionException e) {
                 LOG.debug(
                         "cannot read the retention policies, will retry",
-                        e); // before the next order
+                        e); // before the next tombstone
             }
-            orders.awaitThoseUnderWay();
+            tombstoneWriter.awaitInFlight();
         }
     }
 
-    /** All rules, in the order of their patterns. */
+    /** Returns all policies, sorted by pattern. */
     public List<RuleReport> list() throws IOException, RetentionException {
         return list(PolicyVisibility.UNRESTRICTED);
     }
 
     /**
-     * The policies that concern streams which a user may read. The times are those of these
-     * streams, but {@link RuleReport#gone} counts all.
+     * Returns the policies for streams that a user may read. Timestamps come only from readable
+     * streams, but {@link RuleReport#gone} counts all streams.
      */
     public List<RuleReport> list(PolicyVisibility visibility)
             throws IOException, RetentionException {
-        RuleState state = stored.latest().plus(orders.uncounted());
+        RetentionState state = policyStore.latest().plus(tombstoneWriter.unsavedCounts());
         List<RuleReport> reports = new ArrayList<>();
         for (Rule rule : state.rules().all()) {
-            OptionalLong oldest = Survey.oldestMillis(node, state.rules(), rule, visibility);
+            OptionalLong oldest =
+                    RetentionEstimator.oldestMillis(node, state.rules(), rule, visibility);
             if (oldest.isPresent() || visibility.seesPattern(rule.pattern())) {
-                reports.add(new RuleReport(rule, state.goneBy(rule), oldest));
+                reports.add(new RuleReport(rule, state.expiredBy(rule), oldest));
             }
         }
         return reports;
@@ -200,30 +219,30 @@ public final class Retention implements AutoCloseable {
     /** Returns what {@link #set} would delete from the visible streams. Changes nothing. */
     public PolicyPreview previewSet(Rule rule, PolicyVisibility visibility)
             throws IOException, RetentionException {
-        return new DryRun(node, visibility).ofSetting(stored.latest().rules(), rule);
+        return new PolicyDryRun(node, visibility).ofSetting(policyStore.latest().rules(), rule);
     }
 
     /** Returns what {@link #remove} would delete from the visible streams. Changes nothing. */
     public PolicyPreview previewRemove(String pattern, PolicyVisibility visibility)
             throws IOException, RetentionException {
-        Rules rules = stored.latest().rules();
+        PolicySet rules = policyStore.latest().rules();
         Rule rule = rules.find(pattern);
         if (rule == null) {
             throw notFound(pattern);
         }
-        PolicyPreview preview = new DryRun(node, visibility).ofRemoving(rules, rule);
+        PolicyPreview preview = new PolicyDryRun(node, visibility).ofRemoving(rules, rule);
         if (preview.matched() == 0 && !visibility.seesPattern(pattern)) {
             throw notFound(pattern); // as in the list, a hidden policy does not exist
         }
         return preview;
     }
 
-    /** Says for people what a rule would take. */
+    /** Returns a human-readable summary of the events that a policy would expire. */
     public String lossBy(Rule rule) throws IOException, RetentionException {
         return lossBy(rule, PolicyVisibility.UNRESTRICTED);
     }
 
-    /** The same for the streams that a user may read. */
+    /** Like {@link #lossBy(Rule)}, but only for the streams that a user may read. */
     public String lossBy(Rule rule, PolicyVisibility visibility)
             throws IOException, RetentionException {
         if (!rule.keep().hasCount()) {
@@ -233,27 +252,27 @@ public final class Retention implements AutoCloseable {
         return "%s%s of %s would expire%s"
                 .formatted(
                         preview.isComplete() ? "" : "at least ",
-                        counted(preview.events(), "event"),
-                        counted(preview.streams(), "stream"),
+                        pluralize(preview.events(), "event"),
+                        pluralize(preview.streams(), "stream"),
                         rule.keep() == Rule.Keep.DAYS
-                                ? " once they are " + counted(rule.count(), "day") + " old"
+                                ? " once they are " + pluralize(rule.count(), "day") + " old"
                                 : "");
     }
 
-    private static String counted(long count, String noun) {
+    private static String pluralize(long count, String noun) {
         return count + " " + noun + (count == 1 ? "" : "s");
     }
 
     /**
-     * Asks for a trim, which comes later and only when it is worth an order. Never blocks.
+     * Requests a deferred trim, which runs once enough events justify a tombstone. Never blocks.
      *
-     * @return false if the stream has no rule {@code ASKED}, and so nothing goes
+     * @return false if the stream has no {@code ASKED} policy, in which case nothing is trimmed
      */
     public boolean requestTrim(StreamId streamId, PartitionKey key, Wish wish) {
-        Rule rule = stored.rules().of(streamId);
+        Rule rule = policyStore.rules().of(streamId);
         boolean isAllowed = rule != null && rule.keep() == Rule.Keep.ASKED;
         if (isAllowed) {
-            wishes.add(new KeyedStream(streamId, key), wish);
+            deferredTrims.add(new KeyedStream(streamId, key), wish);
         }
         return isAllowed;
     }
@@ -268,7 +287,7 @@ public final class Retention implements AutoCloseable {
         return requestTrim(streamId, key, wish);
     }
 
-    /** Tells this node that its clock is right, see {@link ClockWatch#confirm}. */
+    /** Confirms that this node's clock is correct; see {@link ClockWatch#confirm}. */
     public void confirmTime(long operatorMillis, boolean wasWrong)
             throws IOException, RetentionException {
         SegmentAges ages = node.ages();
@@ -292,48 +311,49 @@ public final class Retention implements AutoCloseable {
     private boolean step() throws IOException, RetentionException {
         if (!hasFeature()) {
             if (options.isEnabled()) {
-                stored.change("RetentionEnabled", state -> state, /* user= */ null);
+                policyStore.change("RetentionEnabled", state -> state, /* user= */ null);
             }
             return false;
         }
-        Rules rules = (followed == null ? stored.latest() : stored.refresh()).rules();
+        PolicySet rules =
+                (appliedPolicies == null ? policyStore.latest() : policyStore.refresh()).rules();
         long now = System.nanoTime();
-        if (!Objects.equals(rules, followed)) {
-            followed = rules;
-            followedSinceNanos = now;
-            countedNanos = now;
+        if (!Objects.equals(rules, appliedPolicies)) {
+            appliedPolicies = rules;
+            appliedSinceNanos = now;
+            countsStoredNanos = now;
         }
-        Failures failures = new Failures();
-        boolean hasMore = failures.attempt(() -> limits.step(rules));
-        hasMore |= failures.attempt(() -> groups.step(rules));
-        hasMore |= failures.attempt(wishes::step);
-        long uncountedNanos =
-                Math.min((now - followedSinceNanos) / UNCOUNTED_PART, MAX_UNCOUNTED_NANOS);
-        if (now - countedNanos >= Math.max(uncountedNanos, options.pause().toNanos())) {
-            countedNanos = now;
+        FailureCollector failures = new FailureCollector();
+        boolean hasMore = failures.attempt(() -> countRetention.step(rules));
+        hasMore |= failures.attempt(() -> groupTrimmer.step(rules));
+        hasMore |= failures.attempt(deferredTrims::step);
+        long countDelayNanos =
+                Math.min((now - appliedSinceNanos) / COUNT_DELAY_DIVISOR, MAX_COUNT_DELAY_NANOS);
+        if (now - countsStoredNanos >= Math.max(countDelayNanos, options.pause().toNanos())) {
+            countsStoredNanos = now;
             hasMore |= failures.attempt(this::storeCounts);
         }
         return hasMore || failures.throwIfAny();
     }
 
     private boolean stepDays() throws IOException, RetentionException {
-        if (days == null || !hasFeature()) {
+        if (timeRetention == null || !hasFeature()) {
             return false;
         }
-        RuleState state = knowsDays ? stored.refresh() : stored.latest();
-        knowsDays = true;
-        return days.step(state.rules());
+        RetentionState state = hasTimeTaskSynced ? policyStore.refresh() : policyStore.latest();
+        hasTimeTaskSynced = true;
+        return timeRetention.step(state.rules());
     }
 
     private boolean storeCounts() throws IOException, RetentionException {
-        orders.storeCounts();
+        tombstoneWriter.storeCounts();
         return false;
     }
 
-    /** Ends the work. To be called before the node is closed. */
+    /** Stops the background tasks. Call before closing the node. */
     @Override
     public void close() {
-        var _ = daysWorker.stop();
-        var _ = worker.stop();
+        var _ = timeTask.stop();
+        var _ = mainTask.stop();
     }
 }

@@ -3,7 +3,7 @@ package io.sierra.server.retention;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.ErrorReplies;
 
-/** A change of the rules or an order that is refused. The message is an error reply. */
+/** A policy change or a tombstone was rejected. The message is the error reply. */
 public final class RetentionException extends Exception {
     private static final long serialVersionUID = 1;
 

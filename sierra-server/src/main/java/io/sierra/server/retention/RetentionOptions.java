@@ -3,10 +3,10 @@ package io.sierra.server.retention;
 import java.time.Duration;
 
 /**
- * Settings of the work for rules.
+ * Settings of the retention tasks.
  *
- * @param isEnabled whether the store gets the feature {@code expired} without a client's command
- * @param pause between two looks for work
+ * @param isEnabled true to enable the store feature {@code expired} before any policy is set
+ * @param pause the interval between checks for work
  */
 public record RetentionOptions(boolean isEnabled, Duration pause) {
     public static final RetentionOptions DEFAULT =

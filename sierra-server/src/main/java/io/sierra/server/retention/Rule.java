@@ -8,43 +8,43 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long the events of some streams stay.
+ * A retention policy: how long the events of matching streams are kept.
  *
- * @param pattern a stream id, or a prefix and {@code *}
- * @param count of days or events; 0 for the other kinds
+ * @param pattern a stream id, or a prefix followed by {@code *}
+ * @param count the number of days or events to keep; 0 for the other kinds
  */
 public record Rule(String pattern, Keep keep, long count) {
-    /** Pattern of all streams, except those that begin with {@code $}. */
+    /** The pattern that matches all streams, except those that begin with {@code $}. */
     public static final String EVERYTHING = "*";
 
     /** A hundred years. */
     private static final long MAX_DAYS = 36_500;
 
-    /** More than a stream ever has, and far from an overflow. */
+    /** More events than any stream has, yet far from an overflow. */
     private static final long MAX_EVENTS = 1_000_000_000_000L;
 
-    /** Fewest events that are worth an order, which stays for ever. */
+    /** Minimum number of events that justify a tombstone, which is kept forever. */
     private static final long MIN_EXCESS = 8;
 
-    /** Kinds of rules. */
+    /** The kinds of retention policy. */
     public enum Keep {
         DAYS,
         EVENTS,
         FOREVER,
-        /** Until {@code XADD} asks for a trim. */
+        /** Keep events until {@code XADD} requests a trim. */
         ASKED;
 
         public boolean hasCount() {
             return this == DAYS || this == EVENTS;
         }
 
-        /** Its name in replies and in the store. */
+        /** Returns the name used in replies and in the store. */
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** Refuses what is no rule, with a message for the client. */
+    /** Validates the policy. The exception's message is meant for the client. */
     public Rule {
         requireValid(pattern);
         long most = keep == Keep.DAYS ? MAX_DAYS : MAX_EVENTS;
@@ -54,7 +54,7 @@ public record Rule(String pattern, Keep keep, long count) {
         }
     }
 
-    /** Refuses what is no pattern, with a message for the client. */
+    /** Validates a pattern. The exception's message is meant for the client. */
     public static void requireValid(String pattern) {
         String name = nameOf(pattern);
         if (pattern.isEmpty()) {
@@ -80,7 +80,7 @@ public record Rule(String pattern, Keep keep, long count) {
         return pattern.endsWith("*") ? pattern.substring(0, pattern.length() - 1) : pattern;
     }
 
-    /** Events beyond so many that a stream has when it is trimmed: one order takes them all. */
+    /** Returns how many events beyond {@code kept} a stream accumulates before it is trimmed. */
     static long excessOf(long kept) {
         return Math.max(MIN_EXCESS, Math.ceilDiv(kept, 4));
     }
@@ -89,7 +89,7 @@ public record Rule(String pattern, Keep keep, long count) {
         return pattern.endsWith("*");
     }
 
-    /** The snapshot stream of the one stream that this policy names; null for a prefix. */
+    /** Returns the snapshot stream of the stream that this policy names, or null for a prefix. */
     @Nullable StreamId snapshots() {
         return isPrefix() ? null : SnapshotStreams.of(StreamId.of(pattern));
     }

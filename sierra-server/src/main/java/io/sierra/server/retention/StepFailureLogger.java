@@ -14,7 +14,7 @@ final class StepFailureLogger {
     private long consecutiveFailures;
 
     /** Returns true if the step succeeded and has more work ready. */
-    boolean attempt(Failures.Step step) {
+    boolean attempt(FailureCollector.Step step) {
         try {
             boolean hasMore = step.run();
             if (consecutiveFailures > QUIET_FAILURES) {

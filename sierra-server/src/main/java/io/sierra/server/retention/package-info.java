@@ -1,6 +1,6 @@
 /**
- * Rules for how long events stay, and the background work that turns them into orders. Storage
- * carries the orders out.
+ * Retention policies, and the background tasks that turn them into tombstones. The storage module
+ * applies the tombstones. Start at {@link io.sierra.server.retention.Retention}.
  */
 @NullMarked
 package io.sierra.server.retention;

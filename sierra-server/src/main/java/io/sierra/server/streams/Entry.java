@@ -1,19 +1,20 @@
 package io.sierra.server.streams;
 
 /**
- * An entry of a stream, as groups know it. Its id is {@code <millis>-<version>}.
+ * A stream entry (an event) as consumer groups track it. Its id is {@code <millis>-<version>}.
  *
- * @param size of its content, in units of {@value #UNIT_BYTES} bytes; 0 if it is only named
+ * @param size the size of the content in units of {@value #UNIT_BYTES} bytes; 0 if only the id is
+ *     known
  */
 public record Entry(long millis, long version, int size) {
     static final int UNIT_BYTES = 64;
 
-    /** An entry that a client names. */
+    /** Creates an entry from an id that a client supplied. */
     public Entry(long millis, long version) {
         this(millis, version, /* size= */ 0);
     }
 
-    /** The id, as clients see it. */
+    /** Returns the Redis entry id. */
     public String id() {
         return millis + "-" + version;
     }

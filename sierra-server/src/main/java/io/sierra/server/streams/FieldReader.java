@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads what a {@link FieldWriter} has written. Other bytes cause an {@link
+ * Decodes the output of a {@link FieldWriter}. Malformed input causes an {@link
  * IllegalArgumentException}.
  */
 final class FieldReader {
@@ -15,9 +15,10 @@ final class FieldReader {
     private Entry last = new Entry(0, 0);
 
     /**
-     * Begins behind the byte of the format.
+     * Checks the format byte and positions the reader after it.
      *
-     * @throws IOException if the format is a later one: to pass over it would give other lists
+     * @throws IOException if the format is newer; skipping the event would make this node's state
+     *     diverge
      */
     FieldReader(byte[] bytes, int format) throws IOException {
         if (bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) > format) {
@@ -51,7 +52,7 @@ final class FieldReader {
         }
     }
 
-    /** Number of the things that follow, each of which has at least a byte. */
+    /** Reads the length of a sequence whose elements take at least one byte each. */
     int count() {
         long count = number();
         require(count >= 0 && count <= bytes.length - offset);

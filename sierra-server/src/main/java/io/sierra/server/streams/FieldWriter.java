@@ -5,14 +5,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Writes the fields of the events in {@code $pending-<stream>}.
+ * Encodes the fields of the events in {@code $pending-<stream>}.
  *
  * <pre>
- * number    signed, zigzag; seven bits in a byte, the lowest first; bit 7 says that more follow
+ * number    zigzag varint: seven bits per byte, lowest first; bit 7 means that more bytes follow
  * flag      the number 0 or 1
- * name      number of bytes, UTF-8
- * entry     numbers: millis and version, each less that of the event's last entry; size
- * entries   their number, each entry
+ * name      length in bytes, UTF-8
+ * entry     numbers: millis and version, as deltas from the event's previous entry; size
+ * entries   count, then each entry
  * limit     numbers: count, size
  * position  number next, entry last, number entriesRead
  * </pre>
@@ -21,7 +21,7 @@ final class FieldWriter {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private Entry last = new Entry(0, 0);
 
-    /** Begins an event with the byte of its format. */
+    /** Starts a payload with its format byte. */
     FieldWriter(int format) {
         bytes.write(format);
     }

@@ -5,37 +5,38 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command on its way through the groups of one stream. The stream's thread calls its methods,
- * which may refuse with a {@link RefusedException}.
+ * A client command in flight against the consumer groups of one stream. The stream's thread calls
+ * these methods, which may reject the command by throwing {@link RefusedException}.
  */
 public interface GroupCall {
-    /**
-     * Whether its request depends on all that is confirmed, which takes a question to the leader.
-     */
+    /** Returns true if planning must see all committed events, which costs a call to the leader. */
     default boolean needsLatest() {
         return true;
     }
 
     /**
-     * The request to store; null if it needs none. May be asked again, and must not refuse because
-     * of what a lagging node lacks.
+     * Returns the request to store, or null if none is needed. May be called more than once, and
+     * must not reject the command merely because this node lags.
      */
     default @Nullable GroupRequest plan(Round round) throws IOException {
         return null;
     }
 
     /**
-     * Answers after its request was applied.
+     * Replies after the planned request has been applied.
      *
-     * @return false if it has to be planned again instead
+     * @return false if the command must be planned again instead
      */
     default boolean answer(Round round, Outcome outcome) throws IOException {
         throw new IllegalStateException("this call has not planned a request");
     }
 
-    /** Answers without a request. The groups have all that was confirmed before the call began. */
+    /**
+     * Replies when no request was needed. The groups include every change that was committed before
+     * the call began.
+     */
     void answer(Round round) throws IOException;
 
-    /** Answers with the text of an error; any thread. */
+    /** Replies with an error. May be called from any thread. */
     void fail(String error);
 }

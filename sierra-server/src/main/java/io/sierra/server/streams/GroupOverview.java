@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Groups of workers for operators. Those that no worker uses are loaded for it: a group whose
- * workers are all down is the one to be seen.
+ * Lists the {@code XREADGROUP} consumer groups for operators. Idle groups are loaded too, because a
+ * group whose consumers are all down is the one that needs attention.
  */
 public final class GroupOverview {
     private static final Logger LOG = LoggerFactory.getLogger(GroupOverview.class);
 
-    /** Most streams whose groups are loaded for a look. */
+    /** Maximum number of streams whose groups one listing loads. */
     private static final int MAX_STREAMS = 1000;
 
     private static final StreamRange LOGS =
@@ -36,41 +36,40 @@ public final class GroupOverview {
     private final StreamGroups groups;
 
     /**
-     * A group.
+     * One consumer group in a listing.
      *
-     * @param setAside some of the entries that it has set aside, the earliest first
+     * @param setAside a sample of the group's parked entries, oldest first
      */
     public record Shown(GroupStatus status, List<Entry> setAside) {}
 
-    /** The groups of a node's store. */
     public GroupOverview(Node node, StreamGroups groups) {
         this.node = node;
         this.groups = groups;
     }
 
     /**
-     * All groups, by stream and name, but those that cannot be read now. Blocks.
+     * Returns all groups that are currently readable, sorted by stream and name. Blocks.
      *
-     * @param mostEntries that are named of each group
+     * @param maxEntries the maximum number of parked entries to list per group
      */
-    public List<Shown> all(Predicate<StreamId> isVisible, int mostEntries) throws IOException {
+    public List<Shown> all(Predicate<StreamId> isVisible, int maxEntries) throws IOException {
         List<CompletableFuture<List<Shown>>> answers =
                 streams(node.reader(), _ -> true).stream()
                         .filter(isVisible)
-                        .map(stream -> look(stream, mostEntries))
+                        .map(stream -> describe(stream, maxEntries))
                         .toList();
         return answers.stream().flatMap(answer -> answer.join().stream()).toList();
     }
 
     /**
-     * The groups that are stored on this node, and those that are used here. Waits for no other
-     * node, and for half a second at most.
+     * Returns the groups that are stored or in use on this node. Contacts no other node, and waits
+     * at most half a second.
      */
     public List<GroupStatus> nearby() {
         try {
             EventReader reader = node.reader().nearby();
             for (StreamId stream : streams(reader, reader::isNear)) {
-                var _ = look(stream, /* mostEntries= */ 0);
+                var _ = describe(stream, /* maxEntries= */ 0);
             }
         } catch (IOException | RuntimeException e) {
             LOG.debug("cannot list the streams that have consumer groups", e);
@@ -95,14 +94,14 @@ public final class GroupOverview {
                 .toList();
     }
 
-    private CompletableFuture<List<Shown>> look(StreamId stream, int mostEntries) {
+    private CompletableFuture<List<Shown>> describe(StreamId stream, int maxEntries) {
         CompletableFuture<List<Shown>> answer = new CompletableFuture<>();
         groups.submit(
                 stream,
                 new GroupCall() {
                     @Override
                     public void answer(Round round) throws IOException {
-                        answer.complete(shown(round.groups(), mostEntries));
+                        answer.complete(summarize(round.groups(), maxEntries));
                     }
 
                     @Override
@@ -113,11 +112,11 @@ public final class GroupOverview {
         return answer;
     }
 
-    private static List<Shown> shown(StoredGroups stored, int mostEntries) throws IOException {
+    private static List<Shown> summarize(StoredGroups stored, int maxEntries) throws IOException {
         List<Shown> all = new ArrayList<>();
         for (GroupStatus status : stored.status()) {
             PendingList pending = Objects.requireNonNull(stored.group(status.group())).pending();
-            all.add(new Shown(status, pending.firstSetAside(mostEntries)));
+            all.add(new Shown(status, pending.firstParked(maxEntries)));
         }
         return all;
     }

@@ -2,9 +2,12 @@ package io.sierra.server.streams;
 
 import java.util.List;
 
-/** A change of a group. It holds all that is needed to apply it, so every node does the same. */
+/**
+ * A change to a consumer group. Each request is self-contained, so every node applies it
+ * identically.
+ */
 public sealed interface GroupRequest {
-    /** A number that the client has not given. */
+    /** Marks an optional number that the client omitted. */
     long NONE = -1;
 
     /** Name of the group. */
@@ -22,35 +25,36 @@ public sealed interface GroupRequest {
     /** {@code XGROUP CREATECONSUMER}, or the first read of a consumer. */
     record AddConsumer(String group, String consumer) implements GroupRequest {}
 
-    /** {@code XGROUP DELCONSUMER}; its entries are given back. */
+    /** {@code XGROUP DELCONSUMER}. The consumer's pending entries are released to the group. */
     record ForgetConsumer(String group, String consumer) implements GroupRequest {}
 
     /**
-     * What a node has seen of the stream, for the {@link Take}s that follow in the same event.
+     * The stream entries that are available to the {@link Take} requests in the same event.
      *
-     * @param first version, inclusive
-     * @param end of the versions, exclusive
-     * @param entries all of these versions that are neither erased nor trimmed, in order
+     * @param first the first version, inclusive
+     * @param end the last version, exclusive
+     * @param entries the entries in this range that are neither erased nor trimmed, in order
      */
     record Offer(String group, long first, long end, List<Entry> entries) implements GroupRequest {}
 
     /**
-     * {@code XREADGROUP … >}.
+     * {@code XREADGROUP … >}, which delivers new entries.
      *
-     * @param minIdleMillis after which pending entries are taken before new ones, or {@link #NONE}
-     * @param needsNoAck whether new entries do not become pending
+     * @param minIdleMillis idle time after which pending entries are claimed before new entries, or
+     *     {@link #NONE}
+     * @param needsNoAck true if new entries do not become pending ({@code NOACK})
      */
     record Take(String group, String consumer, Limit limit, long minIdleMillis, boolean needsNoAck)
             implements GroupRequest {}
 
-    /** {@code XREADGROUP … <id>}: the consumer's own entries, from a version on. */
+    /** {@code XREADGROUP … <id>}, which rereads the consumer's pending entries from a version. */
     record ReadAgain(String group, String consumer, Limit limit, long first)
             implements GroupRequest {}
 
     /**
-     * {@code XAUTOCLAIM}, from a version on.
+     * {@code XAUTOCLAIM}, starting at version {@code first}.
      *
-     * @param isDelivery whether it counts as one
+     * @param isDelivery true if the claim increments the delivery count
      */
     record AutoClaim(
             String group,
@@ -64,11 +68,11 @@ public sealed interface GroupRequest {
     /**
      * {@code XCLAIM}.
      *
-     * @param entries those with a size become pending if they are not
-     * @param deliveredMillis time that counts as that of the delivery
-     * @param deliveries their new number, or {@link #NONE}
-     * @param isDelivery whether it counts as one, unless there is a new number
-     * @param atLeast position to which the group moves unless it is further
+     * @param entries the entries to claim; an entry with a size is made pending if necessary
+     * @param deliveredMillis the delivery time to record
+     * @param deliveries the new delivery count, or {@link #NONE}
+     * @param isDelivery true to increment the delivery count, unless {@code deliveries} is given
+     * @param atLeast the group's position advances at least this far
      */
     record Claim(
             String group,
@@ -86,18 +90,19 @@ public sealed interface GroupRequest {
     record Acknowledge(String group, List<Entry> entries) implements GroupRequest {}
 
     /**
-     * {@code XNACK}.
+     * {@code XNACK}, which releases entries for redelivery.
      *
-     * @param entries those with a size become pending if they are not
-     * @param deliveries their new number, or {@link #NONE}
-     * @param undoesDelivery whether the last one does not count, unless there is a new number
+     * @param entries the entries to release; an entry with a size is made pending if necessary
+     * @param deliveries the new delivery count, or {@link #NONE}
+     * @param undoesDelivery true to decrement the delivery count, unless {@code deliveries} is
+     *     given
      */
     record GiveBack(String group, List<Entry> entries, long deliveries, boolean undoesDelivery)
             implements GroupRequest {
-        /** Number of deliveries of an entry that no worker can handle. */
+        /** The delivery count that marks a poison message, which no consumer can process. */
         public static final long FATAL = Long.MAX_VALUE;
     }
 
-    /** Removal of pending entries that are erased or trimmed. */
+    /** Removes erased or trimmed entries from the pending list. */
     record Drop(String group, List<Entry> entries) implements GroupRequest {}
 }

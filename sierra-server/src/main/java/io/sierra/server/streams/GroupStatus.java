@@ -3,11 +3,11 @@ package io.sierra.server.streams;
 import io.sierra.protocol.id.StreamId;
 
 /**
- * Figures of a group, for operators.
+ * Statistics of an {@code XREADGROUP} consumer group, for operators.
  *
- * @param lag entries that were not given out yet
- * @param pending entries that are not acknowledged, including those that are set aside
- * @param dropped pending entries that have left the list because they were erased or trimmed
+ * @param lag entries that have not been delivered yet
+ * @param pending entries that are not acknowledged, including parked entries
+ * @param dropped entries that left the pending list because they were erased or trimmed
  */
 public record GroupStatus(
         StreamId stream,

@@ -1,22 +1,23 @@
 package io.sierra.server.streams;
 
 /**
- * Limit of what one request gives out. The first entry may have any size.
+ * Limits the entries that one request delivers. The first entry may have any size.
  *
- * @param count most entries
- * @param size of all of them, as in {@link Entry#size}
+ * @param count the maximum number of entries
+ * @param size the maximum total size, in the units of {@link Entry#size}
  */
 public record Limit(long count, long size) {
-    /** Most entries in a reply, whatever is asked for. */
+    /** Maximum number of entries in a reply, whatever the client requests. */
     public static final long MAX_COUNT = 100_000;
 
-    /** The limit of a reply. */
+    /** Returns the limit for a reply of at most {@code count} entries and {@code pageBytes}. */
     public static Limit of(long count, long pageBytes) {
         return new Limit(Math.min(count, MAX_COUNT), pageBytes / Entry.UNIT_BYTES);
     }
 
-    /** Whether one more entry fits behind so many of this size in all. */
-    boolean admits(Entry entry, long givenCount, long givenSize) {
-        return givenCount < count && (givenCount == 0 || givenSize + entry.size() <= size);
+    /** Returns true if {@code entry} still fits after the entries delivered so far. */
+    boolean admits(Entry entry, long deliveredCount, long deliveredSize) {
+        return deliveredCount < count
+                && (deliveredCount == 0 || deliveredSize + entry.size() <= size);
     }
 }

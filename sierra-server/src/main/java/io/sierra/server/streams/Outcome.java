@@ -4,13 +4,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Outcome of a {@link GroupRequest}.
+ * The result of a {@link GroupRequest}.
  *
- * @param isRefused whether there is no such group or, for its creation, there is one
- * @param count of what was changed; for an offer, the versions that others had taken before
- * @param deliveries entries that were given out
- * @param setAside entries that were set aside
- * @param cursor pending entry at which {@code XAUTOCLAIM} goes on; null at the end
+ * @param isRefused true if the group does not exist or, for a creation, already exists
+ * @param count the number of items changed; for an offer, the number of offered versions that other
+ *     nodes had already delivered
+ * @param deliveries the entries that were delivered
+ * @param setAside the entries that were parked
+ * @param cursor the pending entry at which {@code XAUTOCLAIM} continues; null at the end
  */
 public record Outcome(
         boolean isRefused,
@@ -21,10 +22,10 @@ public record Outcome(
     static final Outcome REFUSED = new Outcome(true, 0, List.of(), List.of(), null);
 
     /**
-     * An entry that is given out, and its state before.
+     * A delivered entry, with its state before this delivery.
      *
-     * @param idleMillis since its last delivery; 0 if it is new
-     * @param earlier number of deliveries
+     * @param idleMillis time since the previous delivery; 0 for a new entry
+     * @param earlier the number of previous deliveries
      */
     public record Delivery(Entry entry, long idleMillis, long earlier) {}
 

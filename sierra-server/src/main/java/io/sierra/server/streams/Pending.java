@@ -3,11 +3,11 @@ package io.sierra.server.streams;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry that was given out and is not acknowledged.
+ * A pending entry: delivered to a consumer but not yet acknowledged.
  *
- * @param consumer null if it was given back: it is due then, however short the time
- * @param sinceMillis time of its last delivery, or at which it was given back
- * @param isSetAside whether it was given out too often, or given back as fatal
+ * @param consumer the owner; null after a nack, in which case the entry can be claimed immediately
+ * @param sinceMillis time of the last delivery or nack
+ * @param isSetAside true if the entry is parked, after too many deliveries or a fatal nack
  */
 public record Pending(
         Entry entry,
@@ -15,22 +15,21 @@ public record Pending(
         long sinceMillis,
         long deliveries,
         boolean isSetAside) {
-    /** Version of the entry. */
     public long version() {
         return entry.version();
     }
 
-    /** Time since its delivery; Redis counts from 1970 for one that was given back. */
+    /** Returns the time since the last delivery, or since 1970 after a nack, as Redis does. */
     public long idleMillis(long nowMillis) {
         return consumer == null ? nowMillis : Math.max(0, nowMillis - sinceMillis);
     }
 
-    /** Whether it may be claimed. */
+    /** Returns true if the entry has no owner or has been idle long enough to be claimed. */
     public boolean isDue(long nowMillis, long minIdleMillis) {
         return consumer == null || idleMillis(nowMillis) >= minIdleMillis;
     }
 
-    /** The number of deliveries with one more. */
+    /** Returns the delivery count plus one, without overflow. */
     long nextDeliveries() {
         return deliveries == Long.MAX_VALUE ? deliveries : deliveries + 1;
     }

@@ -12,11 +12,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pending entries of a group: by version, by consumer and by time. New entries get the last two
- * orders only when somebody asks for one of them, since most are acknowledged before.
+ * The pending entries list (PEL) of a consumer group, indexed by version, by consumer and by idle
+ * time. The last two indexes are updated lazily, because most entries are acknowledged before
+ * either index is needed.
  */
 public final class PendingList {
-    /** Most due entries that are sorted; among more, a walk by version soon finds enough. */
+    /** Above this many claimable entries, scanning by version is cheaper than sorting them. */
     private static final int MAX_SORTED = 1000;
 
     private static final Comparator<Pending> LONGEST_IDLE_FIRST =
@@ -27,70 +28,73 @@ public final class PendingList {
     private final NavigableMap<Long, Pending> byVersion = new TreeMap<>();
     private final NavigableMap<String, NavigableMap<Long, Pending>> byConsumer = new TreeMap<>();
 
-    /** All but those in {@link #setAside}, so that claims do not step over these. */
-    private final NavigableSet<Pending> inTurn = new TreeSet<>(LONGEST_IDLE_FIRST);
+    /** The entries that are not parked, kept apart so that claims need not skip parked entries. */
+    private final NavigableSet<Pending> active = new TreeSet<>(LONGEST_IDLE_FIRST);
 
-    private final NavigableSet<Pending> setAside = new TreeSet<>(LONGEST_IDLE_FIRST);
+    private final NavigableSet<Pending> parked = new TreeSet<>(LONGEST_IDLE_FIRST);
 
-    /** Version up to which entries are in the orders by consumer and by time, inclusive. */
-    private long lastLinked = -1;
+    /** The highest version that the indexes by consumer and by idle time include. */
+    private long lastIndexed = -1;
 
-    /** Number of entries, those that are set aside included. */
+    /** Returns the number of pending entries, including parked entries. */
     public int size() {
         return byVersion.size();
     }
 
-    /** Number of entries that are set aside. */
+    /** Returns the number of parked entries. */
     public int setAsideCount() {
-        linkNew();
-        return setAside.size();
+        indexNewEntries();
+        return parked.size();
     }
 
-    /** So many of the entries that are set aside, those that have waited longest. */
-    List<Entry> firstSetAside(int count) {
-        linkNew();
-        return setAside.stream().limit(count).map(Pending::entry).toList();
+    /** Returns up to {@code count} parked entries, longest idle first. */
+    List<Entry> firstParked(int count) {
+        indexNewEntries();
+        return parked.stream().limit(count).map(Pending::entry).toList();
     }
 
-    /** The entries by version; not to be changed. */
+    /** Returns all entries by version. Callers must not modify the map. */
     public NavigableMap<Long, Pending> all() {
         return byVersion;
     }
 
-    /** The entries of a consumer by version; not to be changed. */
+    /** Returns a consumer's entries by version. Callers must not modify the map. */
     public NavigableMap<Long, Pending> of(String consumer) {
-        linkNew();
+        indexNewEntries();
         return byConsumer.getOrDefault(consumer, Collections.emptyNavigableMap());
     }
 
-    /** The entry with this id, both halves of it; null if it is not pending. */
+    /** Returns the pending entry whose id has the same time and version, or null. */
     public @Nullable Pending find(Entry entry) {
         Pending pending = byVersion.get(entry.version());
         return pending != null && pending.entry().millis() == entry.millis() ? pending : null;
     }
 
     /**
-     * The entries that may be claimed, the longest idle first.
+     * Returns the claimable entries, longest idle first.
      *
-     * @param withSetAside whether those that are set aside count
+     * @param includeParked true to include parked entries
      */
-    Iterable<Pending> due(long nowMillis, long minIdleMillis, boolean withSetAside) {
+    Iterable<Pending> due(long nowMillis, long minIdleMillis, boolean includeParked) {
         return () ->
                 Stream.iterate(
-                                after(null, withSetAside),
+                                after(null, includeParked),
                                 pending ->
                                         pending != null && pending.isDue(nowMillis, minIdleMillis),
-                                pending -> after(pending, withSetAside))
+                                pending -> after(pending, includeParked))
                         .iterator();
     }
 
-    /** The entry that follows one by idle time, or the first one; null if there is none. */
-    private @Nullable Pending after(@Nullable Pending last, boolean withSetAside) {
-        linkNew();
-        Pending next = after(last, inTurn);
-        Pending aside = withSetAside ? after(last, setAside) : null;
-        return aside != null && (next == null || LONGEST_IDLE_FIRST.compare(aside, next) < 0)
-                ? aside
+    /**
+     * Returns the entry after {@code last} by idle time (the first if null), or null at the end.
+     */
+    private @Nullable Pending after(@Nullable Pending last, boolean includeParked) {
+        indexNewEntries();
+        Pending next = after(last, active);
+        Pending nextParked = includeParked ? after(last, parked) : null;
+        return nextParked != null
+                        && (next == null || LONGEST_IDLE_FIRST.compare(nextParked, next) < 0)
+                ? nextParked
                 : next;
     }
 
@@ -98,27 +102,27 @@ public final class PendingList {
         return last != null ? entries.higher(last) : entries.isEmpty() ? null : entries.first();
     }
 
-    /** The same in the order of versions, from one on. */
+    /** Returns the claimable entries in version order, starting at version {@code first}. */
     public Iterable<Pending> dueFrom(
-            long first, long nowMillis, long minIdleMillis, boolean withSetAside) {
-        NavigableMap<Long, Pending> few = new TreeMap<>();
-        for (Pending pending : due(nowMillis, minIdleMillis, withSetAside)) {
-            few.put(pending.version(), pending);
-            if (few.size() > MAX_SORTED) {
+            long first, long nowMillis, long minIdleMillis, boolean includeParked) {
+        NavigableMap<Long, Pending> sorted = new TreeMap<>();
+        for (Pending pending : due(nowMillis, minIdleMillis, includeParked)) {
+            sorted.put(pending.version(), pending);
+            if (sorted.size() > MAX_SORTED) {
                 return () ->
                         byVersion.tailMap(first, true).values().stream()
                                 .filter(any ->
                                         any.isDue(nowMillis, minIdleMillis)
-                                                && (withSetAside || !any.isSetAside()))
+                                                && (includeParked || !any.isSetAside()))
                                 .iterator();
             }
         }
-        return few.tailMap(first, true).values();
+        return sorted.tailMap(first, true).values();
     }
 
-    /** Time at which the first entry may be claimed; {@link Long#MAX_VALUE} if none ever may. */
-    long firstDueMillis(long minIdleMillis, boolean withSetAside) {
-        Pending first = after(null, withSetAside);
+    /** Returns when the first entry becomes claimable, or {@link Long#MAX_VALUE} for never. */
+    long firstDueMillis(long minIdleMillis, boolean includeParked) {
+        Pending first = after(null, includeParked);
         if (first == null) {
             return Long.MAX_VALUE;
         }
@@ -128,23 +132,23 @@ public final class PendingList {
         return first.sinceMillis() + Math.min(minIdleMillis, Long.MAX_VALUE - first.sinceMillis());
     }
 
-    /** Adds an entry, in place of any of its version. */
+    /** Adds an entry, replacing any entry with the same version. */
     void put(Pending pending) {
-        unlink(byVersion.put(pending.version(), pending));
-        if (pending.version() <= lastLinked) {
-            link(pending);
+        unindex(byVersion.put(pending.version(), pending));
+        if (pending.version() <= lastIndexed) {
+            index(pending);
         }
     }
 
-    private void linkNew() {
-        if (!byVersion.isEmpty() && byVersion.lastKey() > lastLinked) {
-            byVersion.tailMap(lastLinked, /* inclusive= */ false).values().forEach(this::link);
-            lastLinked = byVersion.lastKey();
+    private void indexNewEntries() {
+        if (!byVersion.isEmpty() && byVersion.lastKey() > lastIndexed) {
+            byVersion.tailMap(lastIndexed, /* inclusive= */ false).values().forEach(this::index);
+            lastIndexed = byVersion.lastKey();
         }
     }
 
-    private void link(Pending pending) {
-        (pending.isSetAside() ? setAside : inTurn).add(pending);
+    private void index(Pending pending) {
+        (pending.isSetAside() ? parked : active).add(pending);
         if (pending.consumer() != null) {
             byConsumer
                     .computeIfAbsent(pending.consumer(), _ -> new TreeMap<>())
@@ -157,18 +161,18 @@ public final class PendingList {
         long removed = 0;
         for (Entry entry : entries) {
             if (find(entry) != null) {
-                unlink(byVersion.remove(entry.version()));
+                unindex(byVersion.remove(entry.version()));
                 removed++;
             }
         }
         return removed;
     }
 
-    private void unlink(@Nullable Pending old) {
-        if (old == null || old.version() > lastLinked) {
+    private void unindex(@Nullable Pending old) {
+        if (old == null || old.version() > lastIndexed) {
             return;
         }
-        (old.isSetAside() ? setAside : inTurn).remove(old);
+        (old.isSetAside() ? parked : active).remove(old);
         if (old.consumer() != null) {
             NavigableMap<Long, Pending> own =
                     Objects.requireNonNull(byConsumer.get(old.consumer()));

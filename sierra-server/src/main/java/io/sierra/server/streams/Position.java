@@ -1,17 +1,17 @@
 package io.sierra.server.streams;
 
 /**
- * Position of a group in its stream.
+ * The position of a consumer group in its stream.
  *
- * @param next version from which entries are new
- * @param last what Redis shows as {@code last-delivered-id}; no entry need have this id
- * @param entriesRead Redis's counter, or {@link #UNKNOWN}
+ * @param next the first version that has not been delivered
+ * @param last Redis's {@code last-delivered-id}, which need not be the id of an existing entry
+ * @param entriesRead Redis's {@code entries-read} counter, or {@link #UNKNOWN}
  */
 public record Position(long next, Entry last, long entriesRead) {
-    /** The counter of a group that has read nothing since it was set. */
+    /** The {@code entriesRead} of a group that has read nothing since its position was set. */
     public static final long UNKNOWN = -1;
 
-    /** The position further on. */
+    /** Returns this position advanced to {@code newNext}. */
     Position movedTo(long newNext, Entry newLast) {
         long read = entriesRead == UNKNOWN ? newNext : entriesRead + (newNext - next);
         return new Position(newNext, newLast, read);

@@ -4,24 +4,29 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The stream {@code $pending-<stream>}, as far as a node sees it. Old events may be trimmed. */
+/**
+ * A node's view of {@code $pending-<stream>}, the log of a stream's consumer group requests. Old
+ * events may be trimmed.
+ */
 interface RequestLog {
     /**
      * An event of the log.
      *
-     * @param payload empty if the event is neither requests nor a snapshot
+     * @param payload empty if the event is neither a request batch nor a snapshot
      */
     record Event(long version, boolean isSnapshot, byte[] payload) {}
 
-    /** Exclusive end of the versions that can be read. */
+    /** Returns the exclusive end of the readable versions. */
     long end();
 
-    /** Makes all events readable that are confirmed on any node. */
-    void findLatest() throws IOException;
+    /** Waits until every event that is committed on any node is readable here. */
+    void refreshFromLeader() throws IOException;
 
-    /** The first events of these versions; none only if there is none. */
+    /**
+     * Returns the first page of events in {@code [first, end)}; empty only if the range has none.
+     */
     List<Event> read(long first, long end) throws IOException;
 
-    /** The last snapshot among these versions; null if there is none. */
+    /** Returns the last snapshot in {@code [first, end)}, or null. */
     @Nullable Event lastSnapshot(long first, long end) throws IOException;
 }

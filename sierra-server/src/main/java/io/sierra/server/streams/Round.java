@@ -11,34 +11,39 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** The calls that share one event: what they see, and how much they want of each group. */
+/**
+ * One batch of calls whose requests are stored in the same event. Tracks how many entries the batch
+ * demands from each consumer group.
+ */
 public final class Round {
     private final StoredGroups groups;
     private final long nowMillis = System.currentTimeMillis();
-    private final Map<String, Limit> wanted = new LinkedHashMap<>();
+    private final Map<String, Limit> demand = new LinkedHashMap<>();
     private final Set<String> claimed = new HashSet<>();
 
     Round(StoredGroups groups) {
         this.groups = groups;
     }
 
-    /** The groups of the stream. */
     public StoredGroups groups() {
         return groups;
     }
 
-    /** Time of the requests. */
+    /** Returns the timestamp of this batch's requests. */
     public long nowMillis() {
         return nowMillis;
     }
 
-    /** Whether there is a group, and it has an entry that the takes so far leave to this one. */
+    /**
+     * Returns true if the group exists and has an entry left for {@code take} after the batch's
+     * earlier reads.
+     */
     public boolean hasEntryFor(Take take) {
         StreamGroup group = groups.group(take.group());
         if (group == null) {
             return false;
         }
-        Limit before = wanted.get(take.group());
+        Limit before = demand.get(take.group());
         long unclaimed =
                 groups.stream().end()
                         - group.position().next()
@@ -46,17 +51,17 @@ public final class Round {
         return unclaimed > 0 || (!claimed.contains(take.group()) && dueMillis(take) <= nowMillis);
     }
 
-    /** Whether a take would get new entries only, while its group has too many pending ones. */
+    /** Returns true if the group's pending list is full and {@code take} can claim no old entry. */
     public boolean isOverLimit(Take take) {
         StreamGroup group = groups.group(take.group());
-        return group != null && roomIn(group) <= 0 && dueMillis(take) > nowMillis;
+        return group != null && freeCapacity(group) <= 0 && dueMillis(take) > nowMillis;
     }
 
-    private long roomIn(StreamGroup group) {
+    private long freeCapacity(StreamGroup group) {
         return groups.maxPending() - group.pending().size();
     }
 
-    /** Time at which a take can claim a pending entry; {@link Long#MAX_VALUE} if it never can. */
+    /** Returns when {@code take} can claim a pending entry, or {@link Long#MAX_VALUE} for never. */
     long dueMillis(Take take) {
         StreamGroup group = groups.group(take.group());
         return group == null || take.minIdleMillis() == GroupRequest.NONE
@@ -64,10 +69,10 @@ public final class Round {
                 : group.pending().firstDueMillis(take.minIdleMillis(), !groups.setsAside());
     }
 
-    /** Notes a request of this round. */
+    /** Adds a request's demand to this batch. */
     void add(GroupRequest request) {
         if (request instanceof Take take) {
-            wanted.merge(
+            demand.merge(
                     take.group(),
                     take.limit(),
                     (a, b) -> new Limit(a.count() + b.count(), a.size() + b.size()));
@@ -77,16 +82,20 @@ public final class Round {
         }
     }
 
-    /** Reads the entries for all takes, as far as their groups have room, and so many more. */
+    /**
+     * Reads the entries that the batch demands, within each group's free capacity, plus {@code
+     * spare} extra entries.
+     */
     List<Offer> offers(long spare) throws IOException {
         List<Offer> offers = new ArrayList<>();
-        for (Map.Entry<String, Limit> takes : wanted.entrySet()) {
+        for (Map.Entry<String, Limit> takes : demand.entrySet()) {
             StreamGroup group = Objects.requireNonNull(groups.group(takes.getKey()));
-            long room = roomIn(group);
-            if (room > 0) {
+            long capacity = freeCapacity(group);
+            if (capacity > 0) {
                 Limit limit =
                         new Limit(
-                                Math.min(takes.getValue().count(), room), takes.getValue().size());
+                                Math.min(takes.getValue().count(), capacity),
+                                takes.getValue().size());
                 offers.add(
                         groups.stream()
                                 .offer(takes.getKey(), group.position().next(), limit, spare));

@@ -22,75 +22,76 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The groups of one stream, as a node has loaded them. Used by one thread. */
+/** The consumer groups of one stream, loaded from their request log. Not thread-safe. */
 public final class StoredGroups {
     private static final Logger LOG = LoggerFactory.getLogger(StoredGroups.class);
 
-    /** Fewest bytes of requests between two snapshots: about a thousand small events. */
+    /** Minimum bytes of requests between two snapshots: about a thousand small events. */
     private static final long SNAPSHOT_BYTES = 256 << 10;
 
-    /** Most entries that leave a list by one event. */
+    /** Maximum number of pending entries that one event removes. */
     private static final int MAX_DROPPED = 10_000;
 
-    /** Time from a snapshot until the log before it goes: other nodes may still be reading that. */
+    /**
+     * Delay before the log is trimmed up to a snapshot, since other nodes may still be reading it.
+     */
     private static final long TRIM_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final StoredStream stream;
-    private final StoredLog log;
-    private final ListsReader reader;
+    private final StoredRequestLog log;
+    private final RequestLogReplayer reader;
     private final long maxDeliveries;
     private final long maxPending;
 
-    /** Times of reads on this node that found nothing, and so are in no event. */
+    /** When each consumer last polled on this node and got nothing. Such polls are not logged. */
     private final Map<ConsumerName, Long> polledMillis = new HashMap<>();
 
-    /** Number of those times that were left when some were last forgotten. */
+    /** The size of {@link #polledMillis} after it was last pruned. */
     private int keptPolls;
 
-    /** Snapshots of this node before which the log is still to be trimmed, the oldest first. */
-    private final Deque<Written> untrimmed = new ArrayDeque<>();
+    /** This node's snapshots up to which the log has yet to be trimmed, oldest first. */
+    private final Deque<StoredSnapshot> untrimmed = new ArrayDeque<>();
 
-    /** A snapshot that holds the log up to an exclusive version. */
-    private record Written(long end, long atNanos) {}
+    /** A stored snapshot that covers the log up to version {@code end}, exclusive. */
+    private record StoredSnapshot(long end, long atNanos) {}
 
     private record ConsumerName(String group, String consumer) {}
 
-    /** Loads the groups of a stream. */
     StoredGroups(Node node, StreamId id, long maxDeliveries, long maxPending) throws IOException {
         this.stream = StoredStream.find(node, id);
-        this.log = new StoredLog(node, stream);
-        this.reader = new ListsReader(stream.logId().toString(), log);
+        this.log = new StoredRequestLog(node, stream);
+        this.reader = new RequestLogReplayer(stream.logId().toString(), log);
         this.maxDeliveries = maxDeliveries;
         this.maxPending = maxPending;
         reader.catchUp();
     }
 
-    /** The stream of the entries. */
+    /** Returns the stream that the groups consume. */
     public StoredStream stream() {
         return stream;
     }
 
-    /** All groups by name; not to be changed. */
+    /** Returns all groups by name. Callers must not modify the map. */
     public NavigableMap<String, StreamGroup> all() {
         return reader.lists().groups();
     }
 
-    /** The group of this name; null if there is none. */
+    /** Returns the group with this name, or null. */
     public @Nullable StreamGroup group(String name) {
         return all().get(name);
     }
 
-    /** Whether claims pass over entries that are set aside. */
+    /** Returns true if parking is enabled, so that claims skip parked entries. */
     public boolean setsAside() {
         return maxDeliveries > 0;
     }
 
-    /** Number of pending entries at which a group gives out no new ones on this node. */
+    /** Returns the pending count at which this node stops delivering a group's new entries. */
     public long maxPending() {
         return maxPending;
     }
 
-    /** Applies what this node sees of the log. */
+    /** Applies the log events that are visible on this node. */
     void catchUp() throws IOException {
         stream.refresh();
         reader.catchUp();
@@ -98,9 +99,9 @@ public final class StoredGroups {
 
     /** Stores requests as one event; returns the outcome of each. */
     List<Outcome> store(long nowMillis, List<GroupRequest> requests) throws IOException {
-        Requests event = new Requests(nowMillis, maxDeliveries, requests);
+        RequestBatch event = new RequestBatch(nowMillis, maxDeliveries, requests);
         byte[] payload = event.encode();
-        long version = log.append(StoredLog.REQUESTS, payload);
+        long version = log.append(StoredRequestLog.REQUESTS, payload);
         stream.refresh();
         List<Outcome> outcomes = reader.applyOwn(version, event, payload.length);
         if (outcomes == null) {
@@ -121,14 +122,19 @@ public final class StoredGroups {
         return outcomes;
     }
 
-    /** Stores the removal of pending entries that are erased or trimmed, if it can. */
-    public void drop(String group, List<Entry> gone) throws IOException {
-        if (gone.isEmpty()) {
+    /**
+     * Removes erased or trimmed entries from a group's pending list. A rejection is only logged.
+     */
+    public void drop(String group, List<Entry> deleted) throws IOException {
+        if (deleted.isEmpty()) {
             return;
         }
         try {
-            var _ = store(System.currentTimeMillis(), List.of(new GroupRequest.Drop(group, gone)));
-        } catch (RefusedException e) { // the entries beside them have to reach their worker
+            var _ =
+                    store(
+                            System.currentTimeMillis(),
+                            List.of(new GroupRequest.Drop(group, deleted)));
+        } catch (RefusedException e) { // the other entries must still reach their consumer
             LOG.debug(
                     "cannot remove the deleted entries of {} from the pending list, will retry at"
                             + " the next claim: {}",
@@ -137,32 +143,32 @@ public final class StoredGroups {
         }
     }
 
-    /** Stores the removal of all pending entries that are trimmed; returns their number. */
+    /** Removes all trimmed entries from the pending lists; returns how many there were. */
     long dropTrimmed() throws IOException {
         long count = 0;
         for (String name : List.copyOf(all().keySet())) {
-            StreamGroup group = group(name); // each event may show that it was destroyed
-            List<Entry> gone =
+            StreamGroup group = group(name); // an earlier drop may reveal its deletion
+            List<Entry> deleted =
                     group == null
                             ? List.of()
                             : group.pending().all().headMap(stream.first()).values().stream()
                                     .map(Pending::entry)
                                     .toList();
-            for (int i = 0; i < gone.size(); i += MAX_DROPPED) {
-                drop(name, gone.subList(i, Math.min(i + MAX_DROPPED, gone.size())));
+            for (int i = 0; i < deleted.size(); i += MAX_DROPPED) {
+                drop(name, deleted.subList(i, Math.min(i + MAX_DROPPED, deleted.size())));
             }
-            count += gone.size();
+            count += deleted.size();
         }
         return count;
     }
 
     /**
-     * Stores a snapshot if it is time for one, and trims the log before one that is old enough.
+     * Stores a snapshot if one is due, and trims the log up to a snapshot that is old enough.
      *
-     * @param hasStored whether this node has just stored requests: one that only reads stores
-     *     nothing
+     * @param hasStored true if this node has just stored requests; a node that only reads writes no
+     *     snapshot
      */
-    void keepLogShort(boolean hasStored) {
+    void snapshotAndTrim(boolean hasStored) {
         try {
             if (hasStored && reader.needsSnapshot(SNAPSHOT_BYTES)) {
                 storeSnapshot();
@@ -178,18 +184,19 @@ public final class StoredGroups {
 
     private void storeSnapshot() {
         long end = reader.position();
-        var _ = log.append(StoredLog.SNAPSHOT, reader.takeSnapshot());
+        var _ = log.append(StoredRequestLog.SNAPSHOT, reader.takeSnapshot());
         if (log.mayTrim()) {
             if (untrimmed.size() > 1) {
-                untrimmed.removeLast(); // one order serves for many snapshots
+                untrimmed.removeLast(); // one tombstone covers many snapshots
             }
-            untrimmed.addLast(new Written(end, System.nanoTime()));
+            untrimmed.addLast(new StoredSnapshot(end, System.nanoTime()));
         }
     }
 
     /**
-     * The append by which a transaction acknowledges entries. It is the same for every worker until
-     * the group's position is set, so that a second one repeats the first one's transaction.
+     * Returns the append with which a transaction acknowledges entries. Its event id is the same
+     * for every consumer until the group's position is set, so a second consumer's transaction is
+     * deduplicated as a retry of the first.
      *
      * @return null if there is no such group
      */
@@ -207,7 +214,10 @@ public final class StoredGroups {
                         .toList();
         GroupRequest request = new GroupRequest.Acknowledge(name, sorted);
         byte[] payload =
-                new Requests(Requests.IN_TRANSACTION, /* maxDeliveries= */ 0, List.of(request))
+                new RequestBatch(
+                                RequestBatch.IN_TRANSACTION,
+                                /* maxDeliveries= */ 0,
+                                List.of(request))
                         .encode();
         MessageDigest digest = sha256();
         digest.update(
@@ -216,7 +226,7 @@ public final class StoredGroups {
                         .number(group.epoch())
                         .toBytes());
         EventId id = EventId.derive(digest.digest(payload), stream.key().hash());
-        return log.appendOf(StoredLog.REQUESTS, id, payload);
+        return log.appendOf(StoredRequestLog.REQUESTS, id, payload);
     }
 
     private static MessageDigest sha256() {
@@ -229,29 +239,30 @@ public final class StoredGroups {
     }
 
     /**
-     * Number of entries that such an append, of this version, has acknowledged; null if unknown.
+     * Returns how many entries the {@link #acknowledgement} at this log version acknowledged, or
+     * null if unknown.
      */
     public @Nullable Long acknowledgedAt(long version) {
         return reader.acknowledgedAt(version);
     }
 
-    /** Notes a read of a consumer that needs no event. */
+    /** Records a consumer's poll that stored no event. */
     public void onPoll(String group, String consumer, long nowMillis) {
         polledMillis.put(new ConsumerName(group, consumer), nowMillis);
         if (polledMillis.size() > 2 * keptPolls) {
-            forgetPolls();
+            prunePolls();
         }
     }
 
-    /** Time of a consumer's last request that this node knows of. */
+    /** Returns the time of the consumer's last request, as far as this node knows. */
     public long seenMillis(String group, Consumer consumer) {
         return Math.max(
                 consumer.seenMillis(),
                 polledMillis.getOrDefault(new ConsumerName(group, consumer.name()), 0L));
     }
 
-    /** Forgets the reads of consumers that are gone. */
-    private void forgetPolls() {
+    /** Discards the poll times of deleted consumers. */
+    private void prunePolls() {
         polledMillis
                 .keySet()
                 .removeIf(name -> {
@@ -261,7 +272,7 @@ public final class StoredGroups {
         keptPolls = polledMillis.size();
     }
 
-    /** Number of versions that a group has still to give out. */
+    /** Returns the number of entries that a group has yet to deliver. */
     public long lagOf(StreamGroup group) throws IOException {
         return Math.max(0, stream.end() - Math.max(group.position().next(), stream.first()));
     }
@@ -283,7 +294,7 @@ public final class StoredGroups {
         return all;
     }
 
-    /** What the groups still need. Entries that are trimmed already do not count. */
+    /** Returns the lowest versions that the groups still need, ignoring trimmed entries. */
     Unacknowledged unacknowledged() throws IOException {
         long firstNew = Unacknowledged.NONE;
         long firstPending = Unacknowledged.NONE;

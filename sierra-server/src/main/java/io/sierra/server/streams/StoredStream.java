@@ -19,10 +19,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A stream with groups and their log, up to one watermark of their partition. Used by one thread.
+ * A consistent view of a stream and its request log, at one watermark of their partition. Not
+ * thread-safe.
  */
 public final class StoredStream {
-    /** Length of an entry in a reply besides its name and data, about. */
+    /** Approximate size of an entry in a reply, excluding its name, payload and metadata. */
     private static final int FIXED_BYTES = 128;
 
     private static final long UNKNOWN = -1;
@@ -46,14 +47,16 @@ public final class StoredStream {
         refresh();
     }
 
-    /** The stream without a partition key of its own, else the first one that has such a key. */
+    /**
+     * Locates a stream under its default partition key, or else under the first explicit key found.
+     */
     static StoredStream find(Node node, StreamId id) throws IOException {
-        StoredStream usual = new StoredStream(node, id, node.keyRule().keyOf(id));
-        if (usual.exists()) {
-            return usual;
+        StoredStream underDefaultKey = new StoredStream(node, id, node.keyRule().keyOf(id));
+        if (underDefaultKey.exists()) {
+            return underDefaultKey;
         }
         long[] ends = node.reader().watermarks(node.partitioning());
-        for (StreamId name : List.of(usual.logId, id)) {
+        for (StreamId name : List.of(underDefaultKey.logId, id)) {
             StreamRange range = new StreamRange(name.utf8(), new byte[0]);
             for (ListedStream listed :
                     node.reader().listStreams(range, /* count= */ 1, ends).streams()) {
@@ -62,10 +65,10 @@ public final class StoredStream {
                 }
             }
         }
-        return usual;
+        return underDefaultKey;
     }
 
-    /** Moves on to what this node sees now. */
+    /** Advances the view to this node's current watermark. */
     void refresh() throws IOException {
         Failure failure = node.failureOf(partitionId);
         if (failure != null) {
@@ -80,13 +83,13 @@ public final class StoredStream {
         }
     }
 
-    /** Moves on to all that is confirmed, which other nodes may know before this one. */
-    void findLatest() throws IOException {
+    /** Advances the view to include everything committed, even if this node lags. */
+    void refreshFromLeader() throws IOException {
         awaitLatest(node, partitionId);
         refresh();
     }
 
-    /** Waits until readers of a node see all that is confirmed of a partition. */
+    /** Blocks until the node's readers see every committed event of a partition. */
     static void awaitLatest(Node node, int partitionId) {
         Failure failure = node.awaitLatestEnd(partitionId);
         if (failure != null) {
@@ -94,32 +97,30 @@ public final class StoredStream {
         }
     }
 
-    /** Id of the stream. */
     public StreamId id() {
         return id;
     }
 
-    /** Partition key of the stream and of the log. */
+    /** Returns the partition key of both the stream and its request log. */
     public PartitionKey key() {
         return key;
     }
 
-    /** Reader of the node. */
     public EventReader reader() {
         return node.reader();
     }
 
-    /** Watermark up to which it is read. */
+    /** Returns the partition watermark that bounds this view. */
     public long watermark() {
         return watermark;
     }
 
-    /** Version that the next entry gets. */
+    /** Returns the version that the stream's next entry will get. */
     public long end() {
         return end;
     }
 
-    /** Whether it has ever had an entry or a group. */
+    /** Returns true if the stream has ever had an entry or a consumer group. */
     public boolean exists() {
         return end > 0 || logEnd > 0;
     }
@@ -132,7 +133,7 @@ public final class StoredStream {
         return logEnd;
     }
 
-    /** Version of the first entry that is not trimmed; {@link #end} if there is none. */
+    /** Returns the first version that is not trimmed, or {@link #end} if all are trimmed. */
     long first() throws IOException {
         if (first == UNKNOWN) {
             long[] found = {end};
@@ -148,7 +149,7 @@ public final class StoredStream {
         return first;
     }
 
-    /** Visits the events of these versions, erased ones too, until the visitor has enough. */
+    /** Visits the events in a version range, including erased events, until the visitor stops. */
     public void visit(long firstVersion, long endVersion, EventVisitor visitor) throws IOException {
         scan(id, new ScanRange(firstVersion, endVersion - 1, /* isBackwards= */ false), visitor);
     }
@@ -175,7 +176,7 @@ public final class StoredStream {
         }
     }
 
-    /** The entries with their sizes; as it is given each that does not exist or is erased. */
+    /** Returns the entries with their sizes filled in. Missing or erased entries stay unchanged. */
     public List<Entry> withSizes(List<Entry> named) throws IOException {
         List<Entry> found = new ArrayList<>();
         for (Entry entry : named) {
@@ -203,9 +204,9 @@ public final class StoredStream {
     }
 
     /**
-     * Reads the entries from a version on, for takes with this limit in all.
+     * Reads entries from {@code firstVersion} until the combined limit {@code wanted} is met.
      *
-     * @param spare number of further entries, in case other nodes take the first ones
+     * @param spare extra entries to offer, in case other nodes deliver the first ones
      */
     Offer offer(String group, long firstVersion, Limit wanted, long spare) throws IOException {
         List<Entry> entries = new ArrayList<>();

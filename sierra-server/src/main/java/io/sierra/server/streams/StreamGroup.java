@@ -3,7 +3,7 @@ package io.sierra.server.streams;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** State of a group on a stream. Only a {@link GroupChange} changes it. */
+/** The state of one {@code XREADGROUP} consumer group. Only the request log changes it. */
 public final class StreamGroup {
     private final PendingList pending = new PendingList();
     private final NavigableMap<String, Consumer> consumers = new TreeMap<>();
@@ -13,13 +13,13 @@ public final class StreamGroup {
     private long sweptHour;
 
     /**
-     * A consumer.
+     * A consumer of the group.
      *
-     * @param seenMillis time of its last stored request
-     * @param activeMillis time at which it last got an entry, or {@link #NEVER}
+     * @param seenMillis time of the consumer's last stored request
+     * @param activeMillis time of the consumer's last delivery, or {@link #NEVER}
      */
     public record Consumer(String name, long seenMillis, long activeMillis) {
-        /** Time of what has not happened. */
+        /** The {@code activeMillis} of a consumer that has never received an entry. */
         public static final long NEVER = -1;
     }
 
@@ -30,42 +30,40 @@ public final class StreamGroup {
         this.sweptHour = sweptHour;
     }
 
-    /** Its pending entries. */
     public PendingList pending() {
         return pending;
     }
 
-    /** Its consumers by name; not to be changed. */
+    /** Returns the consumers by name. Callers must not modify the map. */
     public NavigableMap<String, Consumer> consumers() {
         return consumers;
     }
 
-    /** Its position in the stream. */
     public Position position() {
         return position;
     }
 
-    /** Version of the event that created the group or last set its position. */
+    /** Returns the log version at which the group was created or its position last set. */
     public long epoch() {
         return epoch;
     }
 
-    /** Number of pending entries that have left because they were erased or trimmed. */
+    /** Returns how many entries left the pending list because they were erased or trimmed. */
     long dropped() {
         return dropped;
     }
 
-    /** Hour since 1970 in which unused consumers were last forgotten. */
+    /** Returns the hour, counted from 1970, in which idle consumers were last removed. */
     long sweptHour() {
         return sweptHour;
     }
 
-    void moveTo(Position further) {
-        position = further;
+    void moveTo(Position newPosition) {
+        position = newPosition;
     }
 
-    void setTo(Position any, long newEpoch) {
-        position = any;
+    void setTo(Position newPosition, long newEpoch) {
+        position = newPosition;
         epoch = newEpoch;
     }
 

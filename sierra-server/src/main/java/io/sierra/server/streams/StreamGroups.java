@@ -27,19 +27,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The groups on streams that this node serves. A stream has a virtual thread while its groups are
- * in use. Any thread may call any method; only those that say so block.
+ * Serves the {@code XREADGROUP} consumer groups on this node. Each stream has a virtual thread
+ * while its groups are in use. Thread-safe; methods block only where documented.
  */
 public final class StreamGroups implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StreamGroups.class);
-    private static final long FAREWELL_SECONDS = 5;
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
-    /** Longest wait for fresh figures. */
-    private static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** Timeout for collecting fresh statistics. */
+    private static final long STATUS_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * Share of the memory for each pending entry. It takes a quarter of that, and as much again
-     * while a snapshot is compared; the rest is left for other groups.
+     * Memory budget per pending entry. An entry uses a quarter of this, and twice as much while a
+     * snapshot is verified; the remainder is left for other groups.
      */
     private static final long PENDING_BYTES = 1024;
 
@@ -47,24 +47,27 @@ public final class StreamGroups implements AutoCloseable {
     private final long maxDeliveries;
     private final long maxPending;
 
-    /** A new task and the end of a thread both compute its entry, so no task is left behind. */
-    private final Map<StreamId, StreamQueue> queues = new ConcurrentHashMap<>();
+    /**
+     * Both submitting a task and ending a stream's thread use {@code compute}, so no task is lost.
+     */
+    private final Map<StreamId, GroupCallBatcher> queues = new ConcurrentHashMap<>();
 
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(
                     Thread.ofVirtual().name("sierra-stream-groups").factory());
 
-    /** A look at the groups of a stream, on its thread. */
+    /** A read-only query of a stream's groups, run on the stream's thread. */
     public interface Question<T> {
-        /** The answer, which must not refer to anything that changes. */
+        /** Returns the result, which must not refer to mutable state. */
         T answer(StoredGroups groups) throws IOException;
     }
 
     /**
-     * The groups of a node's store.
+     * Creates the service for a node.
      *
-     * @param maxDeliveries after which an entry is set aside; 0: never
-     * @param memoryBytes the node's limit, from which that of a group's pending entries follows
+     * @param maxDeliveries deliveries after which an entry is parked; 0 to never park
+     * @param memoryBytes the node's memory limit, which determines the maximum pending entries per
+     *     group
      */
     public StreamGroups(Node node, long maxDeliveries, long memoryBytes) {
         this.node = node;
@@ -72,26 +75,26 @@ public final class StreamGroups implements AutoCloseable {
         this.maxPending = Math.ceilDiv(memoryBytes, PENDING_BYTES);
     }
 
-    /** Hands a call to the thread of a stream, whose id {@link PendingStreams#canHaveGroups}. */
+    /** Queues a call for a stream, whose id must satisfy {@link PendingStreams#canHaveGroups}. */
     public void submit(StreamId stream, GroupCall call) {
         if (!offer(stream, queue -> queue.submit(call))) {
             call.fail(ErrorReplies.of(new Failure.ShuttingDown()));
         }
     }
 
-    /** Puts a blocked worker at the end of a stream's line. */
+    /** Adds a blocked consumer to the end of a stream's wait queue. */
     public void lineUp(StreamId stream, Waiter waiter) {
         if (!offer(stream, queue -> queue.lineUp(waiter)) && waiter.ticket().complete(true)) {
             waiter.call().fail(ErrorReplies.of(new Failure.ShuttingDown()));
         }
     }
 
-    private boolean offer(StreamId stream, Consumer<StreamQueue> task) {
+    private boolean offer(StreamId stream, Consumer<GroupCallBatcher> task) {
         try {
             queues.compute(
                     stream,
                     (_, known) -> {
-                        StreamQueue queue = known == null ? begin(stream) : known;
+                        GroupCallBatcher queue = known == null ? begin(stream) : known;
                         task.accept(queue);
                         return queue;
                     });
@@ -101,19 +104,22 @@ public final class StreamGroups implements AutoCloseable {
         }
     }
 
-    private StreamQueue begin(StreamId stream) {
-        StreamQueue queue = new StreamQueue(node, stream, maxDeliveries, maxPending);
+    private GroupCallBatcher begin(StreamId stream) {
+        GroupCallBatcher queue = new GroupCallBatcher(node, stream, maxDeliveries, maxPending);
         threads.execute(() -> {
             do {
                 queue.work();
-            } while (!queue.isOver()
-                    || queues.computeIfPresent(stream, (_, _) -> queue.isOver() ? null : queue)
+            } while (!queue.isIdle()
+                    || queues.computeIfPresent(stream, (_, _) -> queue.isIdle() ? null : queue)
                             != null);
         });
         return queue;
     }
 
-    /** Refuses a new group while a node's release would not know it. */
+    /**
+     * Rejects the creation of a group if any node runs a release without consumer groups on
+     * streams.
+     */
     public void requireCapability() {
         ClusterStatus cluster = node.clusterStatus();
         for (ClusterStatus.Member member :
@@ -128,9 +134,9 @@ public final class StreamGroups implements AutoCloseable {
     }
 
     /**
-     * Looks at the groups of a stream, with all that is confirmed anywhere. Blocks.
+     * Runs a query against a stream's groups, including all committed changes. Blocks.
      *
-     * @throws RefusedException if they cannot be read now
+     * @throws RefusedException if the groups cannot be read now
      */
     public <T> T ask(StreamId stream, Question<T> question) {
         CompletableFuture<T> answer = new CompletableFuture<>();
@@ -150,11 +156,13 @@ public final class StreamGroups implements AutoCloseable {
         try {
             return answer.join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof RefusedException refusal ? refusal : e;
+            throw e.getCause() instanceof RefusedException rejection ? rejection : e;
         }
     }
 
-    /** Whether a stream has ever had a group, up to a watermark. May wait for the disk. */
+    /**
+     * Returns true if the stream has ever had a group, up to a watermark. May block on disk I/O.
+     */
     public static boolean hasLog(
             StreamId stream, PartitionKey key, EventReader reader, long watermark)
             throws IOException {
@@ -163,11 +171,11 @@ public final class StreamGroups implements AutoCloseable {
     }
 
     /**
-     * Lowest versions of a stream that any of its groups has not acknowledged. Blocks; for a stream
-     * that never had a group it costs one look-up, after a question to the leader if that is
-     * another node.
+     * Returns the lowest versions of a stream that some group has not acknowledged. Blocks. For a
+     * stream that never had a group, this costs one lookup, plus a call to the leader if the leader
+     * is remote.
      *
-     * @throws IOException if that cannot be known now
+     * @throws IOException if the groups cannot be read now
      */
     public Unacknowledged unacknowledged(StreamId stream, PartitionKey key) throws IOException {
         try {
@@ -182,8 +190,8 @@ public final class StreamGroups implements AutoCloseable {
     }
 
     /**
-     * Takes the entries that were just trimmed out of the lists of a stream's groups: no claim
-     * would reach those that are set aside. Blocks. After a failure they stay until they are
+     * Removes newly trimmed entries from the pending lists of a stream's groups, since no claim
+     * would ever remove parked entries. Blocks. After a failure, the entries stay until they are
      * claimed.
      */
     public void dropTrimmed(StreamId stream, PartitionKey key) {
@@ -210,11 +218,11 @@ public final class StreamGroups implements AutoCloseable {
     }
 
     /**
-     * The groups that were used on this node within the last minute, by stream and name. Blocks for
-     * half a second at most; a stream that is held up for longer is shown as it was last time.
+     * Returns the groups used on this node in the last minute, sorted by stream and name. Blocks
+     * for at most half a second; a stream that takes longer reports its previous statistics.
      */
     public List<GroupStatus> loaded() {
-        Map<StreamQueue, CompletableFuture<List<GroupStatus>>> asked = new HashMap<>();
+        Map<GroupCallBatcher, CompletableFuture<List<GroupStatus>>> asked = new HashMap<>();
         for (StreamId stream : queues.keySet()) {
             queues.computeIfPresent(
                     stream,
@@ -225,7 +233,7 @@ public final class StreamGroups implements AutoCloseable {
         }
         var _ =
                 CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
-                        .completeOnTimeout(null, STATUS_NANOS, TimeUnit.NANOSECONDS)
+                        .completeOnTimeout(null, STATUS_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
                         .join();
         return asked.keySet().stream()
                 .flatMap(queue -> queue.lastStatus().stream())
@@ -233,13 +241,13 @@ public final class StreamGroups implements AutoCloseable {
                 .toList();
     }
 
-    /** Refuses further calls, and waits for the events that are being appended. */
+    /** Rejects further calls, and waits for the appends in flight. */
     @Override
     public void close() {
         threads.shutdown();
-        queues.values().forEach(StreamQueue::close);
+        queues.values().forEach(GroupCallBatcher::close);
         try {
-            if (!threads.awaitTermination(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
+            if (!threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 LOG.warn(
                         "shutdown timed out with consumer group requests in flight for these"
                                 + " streams: {}",

@@ -1,15 +1,16 @@
 package io.sierra.server.streams;
 
 /**
- * Lowest versions of a stream that its groups still need; {@link #NONE} if they need none.
+ * The lowest versions of a stream that its consumer groups still need, or {@link #NONE}.
  *
- * @param first that is pending, set aside or not delivered; the next one if a group has all
- * @param firstPending that is pending or set aside
+ * @param first the lowest version that is pending, parked or undelivered; the stream's next version
+ *     if a group has processed everything
+ * @param firstPending the lowest version that is pending or parked
  */
 public record Unacknowledged(long first, long firstPending) {
-    /** A version behind all others. */
+    /** Greater than every version. */
     public static final long NONE = Long.MAX_VALUE;
 
-    /** The versions of a stream without groups. */
+    /** The value for a stream without groups. */
     public static final Unacknowledged NOTHING = new Unacknowledged(NONE, NONE);
 }

@@ -4,10 +4,10 @@ import io.sierra.server.streams.GroupRequest.Take;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A blocked worker in the line of a stream.
+ * A consumer that is blocked on a stream.
  *
- * @param take that it waits to make
- * @param call that makes it
- * @param ticket completed by the first who ends the wait: one of its streams, or its client
+ * @param take the read that the consumer is waiting to perform
+ * @param call the call that performs the read
+ * @param ticket completed by whichever ends the wait first: one of the streams, or the client
  */
 public record Waiter(Take take, GroupCall call, CompletableFuture<Boolean> ticket) {}

@@ -1,8 +1,9 @@
 /**
- * Groups of workers that share the entries of a stream, as Redis has them.
+ * Redis-style consumer groups on streams ({@code XREADGROUP}). Start at {@link
+ * io.sierra.server.streams.StreamGroups}.
  *
- * <p>A group has no leader. Its requests are events of the stream {@code $pending-<stream>}. Every
- * node applies them in the order of that log, so all know who has what.
+ * <p>A group has no coordinator. Its requests are events of the stream {@code $pending-<stream>},
+ * and every node applies them in log order, so all nodes agree on which consumer owns which entry.
  */
 @NullMarked
 package io.sierra.server.streams;

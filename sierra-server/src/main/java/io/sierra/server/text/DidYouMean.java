@@ -4,14 +4,14 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Finds the known word that a misspelt one probably stands for. */
+/** Suggests the known word that a misspelt word most likely means. */
 public final class DidYouMean {
     /** Letters per tolerated mistake: one wrong letter in four is still recognisable. */
     private static final int LETTERS_PER_MISTAKE = 4;
 
     private DidYouMean() {}
 
-    /** The known word nearest to {@code word}, unless all are too far away to be meant. */
+    /** Returns the known word closest to {@code word}, or empty if none is close enough. */
     public static Optional<String> nearest(String word, Collection<String> known) {
         return known.stream()
                 .filter(candidate -> distance(word, candidate) <= tolerance(word))
@@ -20,8 +20,8 @@ public final class DidYouMean {
     }
 
     /**
-     * Whether a single slip of the hand turns one word into the other; false if they are equal. The
-     * same as a {@link #distance} of 1, without an allocation.
+     * Returns true if the words differ by exactly one typo. Equivalent to a {@link #distance} of 1,
+     * but allocates nothing.
      */
     public static boolean isOneSlip(String word, String known) {
         int shorter = Math.min(word.length(), known.length());
@@ -47,8 +47,8 @@ public final class DidYouMean {
     }
 
     /**
-     * Number of letters to insert, drop or replace, or of neighbours to swap (the restricted
-     * distance of Damerau and Levenshtein).
+     * Returns the restricted Damerau-Levenshtein distance: the number of insertions, deletions,
+     * substitutions and swaps of adjacent letters.
      */
     static int distance(String from, String to) {
         int[] beforePrevious = {};
@@ -73,7 +73,7 @@ public final class DidYouMean {
         return previous[to.length()];
     }
 
-    /** Whether the two letters before these ends are the same, but swapped. */
+    /** Returns true if the two letters before {@code row} and {@code column} are transposed. */
     private static boolean isSwapped(String from, int row, String to, int column) {
         return row > 1
                 && column > 1

@@ -6,9 +6,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Redis's patterns: {@code *} for any text, {@code ?} for one character, {@code [a-z]} and {@code
- * [^a-z]} for one of or none of these, a backslash before a character meant as itself. Matching
- * takes at most pattern length times text length steps, and makes no object.
+ * A Redis glob pattern: {@code *} matches any text, {@code ?} one character, {@code [a-z]} and
+ * {@code [^a-z]} a character class, and a backslash escapes the next character. Matching takes at
+ * most pattern length times text length steps, and allocates nothing.
  */
 public final class GlobPattern {
     private static final int CONTINUATION_BITS = 6;
@@ -17,18 +17,17 @@ public final class GlobPattern {
     private final List<Element> elements;
     private final byte[] literalStart;
 
-    /** Part of a pattern, for a part of the text. */
+    /** One element of a compiled pattern. */
     private sealed interface Element {
-        /** Any text, also none. */
+        /** Matches any text, including the empty text. */
         record AnyText() implements Element {}
 
-        /** A character. */
-        record One(Characters characters) implements Element {}
+        /** Matches one character of a class. */
+        record OneCharacter(CharacterClass characters) implements Element {}
     }
 
-    /** Characters, by code point. */
-    private interface Characters {
-        boolean contain(int codePoint);
+    private interface CharacterClass {
+        boolean contains(int codePoint);
     }
 
     /** Code points from {@code first} to {@code last}, both inclusive. */
@@ -39,18 +38,22 @@ public final class GlobPattern {
         this.literalStart = literalStart.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The pattern with this text. Every text is a pattern: its end closes an open bracket. */
+    /** Compiles a pattern. Every text is valid: an unclosed bracket extends to the end. */
     public static GlobPattern of(String pattern) {
         String literalStart = pattern.split("[*?\\[\\\\]", 2)[0];
-        return new GlobPattern(new Reader(pattern.codePoints().toArray()).elements(), literalStart);
+        return new GlobPattern(
+                new PatternParser(pattern.codePoints().toArray()).elements(), literalStart);
     }
 
-    /** Beginning of all texts that match, in UTF-8; not to be changed. */
+    /** Returns the UTF-8 prefix that all matches share. Callers must not modify the array. */
     public byte[] literalStart() {
         return literalStart;
     }
 
-    /** Whether the pattern is a text followed by {@code *}, with which {@code prefix} begins. */
+    /**
+     * Returns true if this pattern is a literal followed by {@code *}, and so matches every text
+     * that begins with {@code prefix}.
+     */
     public boolean matchesAll(byte[] prefix) {
         int literals = (int) new String(literalStart, StandardCharsets.UTF_8).codePoints().count();
         int length = literalStart.length;
@@ -60,13 +63,13 @@ public final class GlobPattern {
                 && Arrays.equals(prefix, 0, length, literalStart, 0, length);
     }
 
-    /** Whether all of {@code text} matches. */
+    /** Returns true if the whole text matches. */
     public boolean matches(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         return matches(utf8, utf8.length);
     }
 
-    /** Whether all of the first {@code length} bytes match; they are UTF-8. */
+    /** Returns true if the UTF-8 text in the first {@code length} bytes matches as a whole. */
     public boolean matches(byte[] utf8, int length) {
         int element = 0;
         int position = 0;
@@ -99,11 +102,11 @@ public final class GlobPattern {
     }
 
     private boolean accepts(int element, byte[] utf8, int position, int length) {
-        return elements.get(element) instanceof Element.One(Characters characters)
-                && characters.contain(codePoint(utf8, position, length));
+        return elements.get(element) instanceof Element.OneCharacter(CharacterClass characters)
+                && characters.contains(codePoint(utf8, position, length));
     }
 
-    /** Start of the character after the one at {@code position}. */
+    /** Returns the offset of the character after the character at {@code position}. */
     private static int next(byte[] utf8, int position, int length) {
         int next = position + 1;
         while (next < length && isContinuation(utf8[next])) {
@@ -129,13 +132,13 @@ public final class GlobPattern {
         return (b & ~CONTINUATION_MASK) == (byte) 0x80;
     }
 
-    /** Reads the elements of a pattern from its text. */
-    private static final class Reader {
+    /** Parses the text of a pattern into elements. */
+    private static final class PatternParser {
         private final int[] pattern;
         private final List<Element> elements = new ArrayList<>();
         private int position;
 
-        Reader(int[] pattern) {
+        PatternParser(int[] pattern) {
             this.pattern = pattern;
         }
 
@@ -161,20 +164,20 @@ public final class GlobPattern {
             }
         }
 
-        private void add(Characters characters) {
-            elements.add(new Element.One(characters));
+        private void add(CharacterClass characters) {
+            elements.add(new Element.OneCharacter(characters));
         }
 
-        private static Characters exactly(int wanted) {
+        private static CharacterClass exactly(int wanted) {
             return codePoint -> codePoint == wanted;
         }
 
-        /** Takes the character after a backslash; at the end of the pattern the backslash. */
+        /** Consumes the character after a backslash. A trailing backslash stands for itself. */
         private int escaped(int backslash) {
             return position < pattern.length ? pattern[position++] : backslash;
         }
 
-        private Characters oneOf() {
+        private CharacterClass oneOf() {
             boolean isNegated = position < pattern.length && pattern[position] == '^';
             if (isNegated) {
                 position++;

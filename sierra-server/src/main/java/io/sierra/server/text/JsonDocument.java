@@ -7,32 +7,36 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells JSON (RFC 8259) from other data without making an object or an exception: most payloads are
- * JSON, and each one that is sent within JSON is checked. Long ones are read in parts. Used by one
- * thread at a time.
+ * A JSON (RFC 8259) validator that neither allocates nor throws for invalid input, because it
+ * checks every payload that is embedded in a JSON reply. Long payloads are read in chunks. Not
+ * thread-safe.
  */
 public final class JsonDocument {
-    /** Deepest nesting; a deeper document counts as text, since readers have such limits, too. */
+    /**
+     * Maximum nesting depth. Deeper documents count as text, since JSON parsers have limits too.
+     */
     public static final int MAX_DEPTH = 500;
 
     private static final byte[] NOTHING = {};
     private static final int HEX_DIGITS = 4;
-    private static final int PART_BYTES = 16 << 10;
+    private static final int CHUNK_BYTES = 16 << 10;
 
     private byte[] data = NOTHING;
     private int end;
     private int position;
     private int depth;
 
-    /** Source of further parts, from {@link #restOffset} on; null if {@link #data} is all. */
+    /**
+     * Supplies further chunks from {@link #restOffset}; null if {@link #data} is the whole input.
+     */
     private @Nullable StoredBytes rest;
 
     private int restOffset;
 
     /**
-     * Whether the first {@code length} bytes are one JSON value with nothing but blanks around.
+     * Returns true if the first {@code length} bytes are one JSON value, ignoring whitespace.
      *
-     * @param utf8 known to be well-formed UTF-8
+     * @param utf8 must be well-formed UTF-8
      */
     public boolean is(byte[] utf8, int length) {
         data = utf8;
@@ -40,9 +44,9 @@ public final class JsonDocument {
         return isDocument();
     }
 
-    /** The same for data that is read in parts. */
+    /** Like {@link #is(byte[], int)}, for data that is read in chunks. */
     public boolean is(StoredBytes utf8) {
-        data = new byte[PART_BYTES];
+        data = new byte[CHUNK_BYTES];
         end = 0;
         rest = utf8;
         restOffset = 0;
@@ -54,19 +58,19 @@ public final class JsonDocument {
     }
 
     /**
-     * End of the object or array that begins at {@code start} as a member of a document, exclusive;
-     * -1 if there is none.
+     * Returns the exclusive end of the nested object or array that begins at {@code start}, or -1
+     * if no valid one begins there.
      *
-     * @param utf8 known to be well-formed UTF-8
+     * @param utf8 must be well-formed UTF-8
      */
     public int endOfMember(byte[] utf8, int start) {
         data = utf8;
         end = utf8.length;
         position = start;
         depth = 1;
-        boolean isThere = peek() == '{' ? object() : array();
+        boolean isMatch = peek() == '{' ? object() : array();
         data = NOTHING;
-        return isThere ? position : -1;
+        return isMatch ? position : -1;
     }
 
     private boolean isDocument() {
@@ -77,9 +81,9 @@ public final class JsonDocument {
         return isDocument;
     }
 
-    /** A value with blanks around it. */
+    /** Consumes a value and its surrounding whitespace; returns false if it is invalid. */
     private boolean value() {
-        skipBlanks();
+        skipWhitespace();
         boolean isValue =
                 switch (peek()) {
                     case '{' -> object();
@@ -90,7 +94,7 @@ public final class JsonDocument {
                     case 'n' -> word("null");
                     default -> number();
                 };
-        skipBlanks();
+        skipWhitespace();
         return isValue;
     }
 
@@ -102,11 +106,11 @@ public final class JsonDocument {
             return leave();
         }
         do {
-            skipBlanks();
+            skipWhitespace();
             if (!string()) {
                 return false;
             }
-            skipBlanks();
+            skipWhitespace();
             if (!take(':') || !value()) {
                 return false;
             }
@@ -132,7 +136,7 @@ public final class JsonDocument {
     private boolean enter(char bracket) {
         depth++;
         boolean isEntered = take(bracket) && depth <= MAX_DEPTH;
-        skipBlanks();
+        skipWhitespace();
         return isEntered;
     }
 
@@ -158,7 +162,7 @@ public final class JsonDocument {
         return false;
     }
 
-    /** Takes the rest of an escape, after its backslash. */
+    /** Consumes the part of an escape sequence after the backslash. */
     private boolean escape() {
         char kind = peek();
         position++;
@@ -199,14 +203,14 @@ public final class JsonDocument {
         }
     }
 
-    /** Takes one digit or more. */
+    /** Consumes digits; returns false if there are none. */
     private boolean digits() {
-        boolean isThere = false;
+        boolean isMatch = false;
         while (peek() >= '0' && peek() <= '9') {
             position++;
-            isThere = true;
+            isMatch = true;
         }
-        return isThere;
+        return isMatch;
     }
 
     private boolean word(String word) {
@@ -218,31 +222,31 @@ public final class JsonDocument {
         return true;
     }
 
-    private void skipBlanks() {
+    private void skipWhitespace() {
         while (peek() == ' ' || peek() == '\t' || peek() == '\n' || peek() == '\r') {
             position++;
         }
     }
 
     private boolean take(char wanted) {
-        boolean isThere = peek() == wanted;
-        if (isThere) {
+        boolean isMatch = peek() == wanted;
+        if (isMatch) {
             position++;
         }
-        return isThere;
+        return isMatch;
     }
 
-    /** The next byte, of interest only if it is ASCII; at the end 0, which JSON allows nowhere. */
+    /** Returns the next byte, or at the end 0, which is invalid everywhere in JSON. */
     private char peek() {
         return isAtEnd() ? 0 : (char) (data[position] & 0xFF);
     }
 
     private boolean isAtEnd() {
-        return position >= end && (rest == null || !hasNextPart(rest));
+        return position >= end && (rest == null || !loadNextChunk(rest));
     }
 
-    /** Goes on with the next part, if there is one. */
-    private boolean hasNextPart(StoredBytes whole) {
+    /** Loads the next chunk; returns false at the end of the input. */
+    private boolean loadNextChunk(StoredBytes whole) {
         int length = Math.min(data.length, whole.lengthBytes() - restOffset);
         if (length == 0) {
             return false;

@@ -12,15 +12,15 @@ import java.time.format.ResolverStyle;
 import java.util.regex.Pattern;
 
 /**
- * Times as clients, files and people write them: milliseconds since 1970, ISO 8601 with an offset,
- * or a date, which stands for its beginning in UTC.
+ * Parses timestamps: milliseconds since 1970, ISO 8601 with an offset, or a date, which means
+ * midnight UTC.
  */
 public final class TimeText {
-    /** Example of a time, for messages. */
+    /** An example timestamp for error messages. */
     public static final String EXAMPLE = "2024-05-06T07:08:09Z";
 
-    /** Last millisecond of an event's time, which in nanoseconds since 1970 fits 63 bits. */
-    private static final long LAST_OF_EVENTS = Long.MAX_VALUE / 1_000_000;
+    /** The latest event timestamp, in milliseconds: its value in nanoseconds must fit 63 bits. */
+    private static final long MAX_EVENT_MILLIS = Long.MAX_VALUE / 1_000_000;
 
     /** ISO 8601 with T or a blank before the time, and the offset as Z, +02:00, +0200 or +02. */
     private static final DateTimeFormatter ISO_8601 =
@@ -40,9 +40,9 @@ public final class TimeText {
     private TimeText() {}
 
     /**
-     * Reads any time as milliseconds since 1970, negative before; numbers are cut to 2^63 - 1.
+     * Parses a timestamp into milliseconds since 1970, clamping numbers to 2^63 - 1.
      *
-     * @throws IllegalArgumentException if it is no time; the message says what it must be
+     * @throws IllegalArgumentException if the text is malformed; the message lists the valid forms
      */
     public static long millisOf(String text) {
         if (NUMBER.matcher(text).matches()) {
@@ -62,8 +62,7 @@ public final class TimeText {
                                 "must have an offset, as in %s or 2024-05-06T07:08:09+02:00, not %s"
                                         .formatted(EXAMPLE, text));
             };
-        } catch (DateTimeException
-                | ArithmeticException e) { // the latter beyond the year 292278994
+        } catch (DateTimeException | ArithmeticException e) { // overflow after the year 292278994
             throw new IllegalArgumentException(
                     "must be milliseconds since 1970 or a time like %s, not %s"
                             .formatted(EXAMPLE, text),
@@ -71,15 +70,15 @@ public final class TimeText {
         }
     }
 
-    /** Whether an event can have this time. */
+    /** Returns true if the time is in the range of event timestamps. */
     public static boolean isOfEvents(long millis) {
-        return millis >= 0 && millis <= LAST_OF_EVENTS;
+        return millis >= 0 && millis <= MAX_EVENT_MILLIS;
     }
 
     /**
-     * Message for a time that no event can have.
+     * Returns the error message for a time outside the range of event timestamps.
      *
-     * @param given the time instead; a number has its unit
+     * @param given the rejected time as text, including the unit of a number
      */
     public static String outOfRange(String given) {
         return "must be between 1970 and 2262, not " + given;

@@ -1,18 +1,17 @@
 package io.sierra.server.text;
 
-/** Numbers of 64 unsigned bits in decimal text; a plus sign and leading zeros are allowed. */
+/** Parses unsigned 64-bit decimal numbers. A plus sign and leading zeros are allowed. */
 public final class UnsignedNumber {
-    /** Largest id that a partition can have. */
     public static final int MAX_PARTITION_ID = 65_535;
 
-    /** Result for text that is no number in range. */
+    /** Returned for text that is not a number in the required range. */
     public static final int NONE = -1;
 
     private static final long TENTH = Long.divideUnsigned(-1, 10);
 
     private UnsignedNumber() {}
 
-    /** Whether the text is such a number. */
+    /** Returns true if the text is an unsigned 64-bit decimal number. */
     public static boolean isValid(byte[] text) {
         int start = start(text);
         if (start == text.length) {
@@ -33,7 +32,7 @@ public final class UnsignedNumber {
         return true;
     }
 
-    /** The bits of a number that {@link #isValid}. */
+    /** Parses text that {@link #isValid} into the bits of an unsigned long. */
     public static long parse(byte[] text) {
         long value = 0;
         for (int i = start(text); i < text.length; i++) {
@@ -42,7 +41,7 @@ public final class UnsignedNumber {
         return value;
     }
 
-    /** The partition id that this text is; {@link #NONE} if it is no number up to 65535. */
+    /** Parses a partition id; returns {@link #NONE} unless the text is a number up to 65535. */
     public static int partitionId(byte[] text) {
         if (!isValid(text)) {
             return NONE;
@@ -51,7 +50,7 @@ public final class UnsignedNumber {
         return Long.compareUnsigned(value, MAX_PARTITION_ID) <= 0 ? (int) value : NONE;
     }
 
-    /** The bits of a number that {@link #isValid}, cut to 2^63 - 1. */
+    /** Parses text that {@link #isValid}, clamping the result to 2^63 - 1. */
     public static long parseCut(byte[] text) {
         long value = parse(text);
         return value < 0 ? Long.MAX_VALUE : value;

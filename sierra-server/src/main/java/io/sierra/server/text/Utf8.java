@@ -9,18 +9,18 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 
-/** Well-formedness of UTF-8. */
+/** Validates UTF-8. */
 public final class Utf8 {
     private static final int PART_BYTES = 16 << 10;
 
     private Utf8() {}
 
-    /** Whether these bytes are well-formed. */
+    /** Returns true if the bytes are well-formed UTF-8. */
     public static boolean isValid(byte[] bytes) {
         return isValid(bytes, bytes.length);
     }
 
-    /** The same for the first {@code length} bytes; quick for plain ASCII, as nearly all are. */
+    /** Validates the first {@code length} bytes, with a fast path for ASCII. */
     public static boolean isValid(byte[] bytes, int length) {
         int bits = 0;
         for (int i = 0; i < length; i++) {
@@ -31,15 +31,15 @@ public final class Utf8 {
                         Unpooled.wrappedBuffer(bytes), 0, length, StandardCharsets.UTF_8);
     }
 
-    /** The same for data that is too long to be looked at as a whole. */
+    /** Validates data in chunks, for data that is too long to copy at once. */
     public static boolean isValid(StoredBytes bytes) throws IOException {
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         ByteBuffer part = ByteBuffer.allocate(PART_BYTES);
-        CharBuffer characters = CharBuffer.allocate(PART_BYTES); // never more than there are bytes
+        CharBuffer characters = CharBuffer.allocate(PART_BYTES); // at most one per byte
         int offset = 0;
         boolean isLast = false;
         while (!isLast) {
-            // A character may have begun at the end of the part before.
+            // The buffer may still hold the start of a character from the previous chunk.
             int length = Math.min(part.remaining(), bytes.lengthBytes() - offset);
             bytes.copy(offset, part.limit(part.position() + length));
             offset += length;

@@ -6,24 +6,24 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * UUIDs as clients write them: hyphenated, in braces, with {@code urn:uuid:} in front, or as 32
- * digits. Digits in any case, white space around is dropped, any version and variant will do.
+ * Parses UUIDs that are hyphenated, in braces, prefixed with {@code urn:uuid:}, or 32 plain digits.
+ * Case and surrounding whitespace are ignored, and any version and variant is accepted.
  */
 public final class UuidParser {
     private static final int HYPHENATED_LENGTH = 36;
     private static final int PLAIN_LENGTH = 32;
 
-    /** Longest text, with all the white space that a client may leave around a UUID. */
+    /** Maximum input length, including surrounding whitespace. */
     private static final int MAX_LENGTH = 1024;
 
     private static final String URN_PREFIX = "urn:uuid:";
 
-    /** Starts of the groups of 8, 4, 4, 4 and 12 digits without hyphens, and their end. */
+    /** Boundaries of the groups of 8, 4, 4, 4 and 12 digits, not counting hyphens. */
     private static final int[] GROUP_STARTS = {0, 8, 12, 16, 20, 32};
 
     private UuidParser() {}
 
-    /** The UUID, or null if the text is none. */
+    /** Returns the UUID, or null if the text is malformed. */
     public static @Nullable UUID parse(byte[] text) {
         if (text.length == HYPHENATED_LENGTH) {
             UUID uuid = hyphenated(text, 0);
@@ -56,7 +56,9 @@ public final class UuidParser {
         return hasHyphens ? groups(text, start, 1) : null;
     }
 
-    /** The UUID whose groups stand {@code gap} characters apart. */
+    /**
+     * Parses five digit groups that are {@code gap} characters apart; null if a digit is invalid.
+     */
     private static @Nullable UUID groups(byte[] text, int start, int gap) {
         long high = 0;
         long low = 0;

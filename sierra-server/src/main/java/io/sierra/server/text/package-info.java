@@ -1,4 +1,7 @@
-/** Text that people write: numbers, times, patterns and misspelt words. */
+/**
+ * Independent parsers and validators for text from users: numbers, timestamps, UUIDs, glob
+ * patterns, JSON and misspelt words.
+ */
 @NullMarked
 package io.sierra.server.text;
 

@@ -15,7 +15,9 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** TLS of a client: checks the server's certificate and shows its own. */
+/**
+ * Client-side TLS: verifies the server's certificate and optionally presents a client certificate.
+ */
 public final class ClientTls {
     private static final char[] NO_PASSWORD = {};
 
@@ -26,12 +28,12 @@ public final class ClientTls {
     }
 
     /**
-     * Reads the files, which are all in PEM.
+     * Creates a TLS configuration from PEM files.
      *
-     * @param authorities for servers' certificates; null: those that Java knows
-     * @param certificate of the client; null: none
-     * @param key of the certificate; null if it is in the same file
-     * @throws TlsFileException if one of them is not what it should be; the message says which
+     * @param authorities the trusted CA certificates; null for the JDK's defaults
+     * @param certificate the client certificate; null for none
+     * @param key the certificate's private key; null if it is in the certificate file
+     * @throws TlsFileException if a file is invalid; the message names the file
      */
     public static ClientTls of(
             @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key)
@@ -62,9 +64,12 @@ public final class ClientTls {
 
     private static KeyManager[] keyManagers(Path certificate, @Nullable Path key)
             throws TlsFileException, IOException, GeneralSecurityException {
-        PemFile shown = PemFile.read("--cert", certificate);
-        Identity identity =
-                Identity.of(shown, key == null ? shown : PemFile.read("--key", key), NO_PASSWORD);
+        PemFile certificateFile = PemFile.read("--cert", certificate);
+        TlsIdentity identity =
+                TlsIdentity.of(
+                        certificateFile,
+                        key == null ? certificateFile : PemFile.read("--key", key),
+                        NO_PASSWORD);
         KeyStore own = emptyStore();
         own.setKeyEntry(
                 "client",
@@ -86,8 +91,8 @@ public final class ClientTls {
     /**
      * Starts TLS on a connection that has sent nothing yet.
      *
-     * @param host name that the certificate must contain
-     * @throws IOException if the server cannot prove that it is this host; the message says why
+     * @param host the name that the server's certificate must contain
+     * @throws IOException if the handshake or the host name verification fails
      */
     public Socket begin(Socket connected, String host) throws IOException {
         return TlsSockets.begin(context, connected, host, "--cacert");

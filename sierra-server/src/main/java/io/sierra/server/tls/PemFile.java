@@ -26,13 +26,13 @@ import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that a setting names, with its blocks between lines like {@code -----BEGIN CERTIFICATE}.
+ * A TLS file named by a setting, with a parser for PEM blocks such as {@code BEGIN CERTIFICATE}.
  */
 record PemFile(String setting, Path path, byte[] bytes) {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]+(?:-[^-]+)*)-----END \\1-----");
 
-    /** Header in front of a key, which says how the key is encrypted. */
+    /** The PEM header of a key that uses legacy OpenSSL encryption. */
     private static final String LEGACY_ENCRYPTION = "Proc-Type:";
 
     /** Algorithms of the keys that the JDK can use for TLS. */
@@ -57,12 +57,12 @@ record PemFile(String setting, Path path, byte[] bytes) {
         }
     }
 
-    /** Whether the file contains any PEM block. */
+    /** Returns true if the file contains a PEM block. */
     boolean isPem() {
         return BLOCK.matcher(text()).find();
     }
 
-    /** All certificates in the file, at least one. */
+    /** Returns all certificates in the file; throws if there are none. */
     List<X509Certificate> certificates() throws TlsFileException {
         List<X509Certificate> certificates = new ArrayList<>();
         for (MatchResult block : blocks()) {
@@ -86,7 +86,9 @@ record PemFile(String setting, Path path, byte[] bytes) {
         }
     }
 
-    /** The first key in the file; the password is empty if there is none. */
+    /**
+     * Returns the first private key in the file. {@code password} is empty if none is configured.
+     */
     PrivateKey key(char[] password) throws TlsFileException {
         for (MatchResult block : blocks()) {
             switch (block.group(1)) {
@@ -114,8 +116,8 @@ record PemFile(String setting, Path path, byte[] bytes) {
         }
         try {
             return block.group(1).startsWith("RSA")
-                    ? LegacyKey.ofPkcs1(decode(block))
-                    : LegacyKey.ofSec1(decode(block));
+                    ? LegacyKeyConverter.ofPkcs1(decode(block))
+                    : LegacyKeyConverter.ofSec1(decode(block));
         } catch (InvalidKeySpecException e) {
             throw problem(NO_KEY, e);
         }
@@ -146,7 +148,7 @@ record PemFile(String setting, Path path, byte[] bytes) {
             try {
                 return KeyFactory.getInstance(algorithm).generatePrivate(encoded);
             } catch (InvalidKeySpecException _) {
-                // The key may have another of these algorithms.
+                // Try the next algorithm.
             } catch (GeneralSecurityException e) {
                 throw problem("the private key cannot be loaded", e);
             }

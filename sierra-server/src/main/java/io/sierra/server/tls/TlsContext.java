@@ -18,19 +18,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate for new connections. It is read again when its files change; existing connections
- * keep the old one. Files that are not valid change nothing.
+ * The server's TLS context for new connections, reloaded when its files change. Existing
+ * connections keep their certificate, and invalid files leave the context unchanged.
  */
 public final class TlsContext implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsContext.class);
-    private static final Duration TIME_BETWEEN_LOOKS = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
-    /** Protocol versions; 1.0 and 1.1 are broken. */
+    /** The enabled protocol versions; TLS 1.0 and 1.1 are insecure. */
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
 
     static {
-        // Renegotiation would let a client keep the server busy with handshakes at next to no cost
-        // of its own. The JDK reads this property at its first handshake.
+        // Renegotiation would let a client keep the server busy with handshakes at almost no cost.
+        // The JDK reads this property at its first handshake.
         var _ =
                 System.getProperties()
                         .putIfAbsent("jdk.tls.rejectClientInitiatedRenegotiation", "true");
@@ -39,24 +39,27 @@ public final class TlsContext implements AutoCloseable {
     private final TlsFiles files;
     @Published private volatile Loaded loaded;
 
-    /** Contents of the files at the last look; {@link #isRead} tells if they were loaded. */
-    private List<ByteBuffer> seen;
+    /**
+     * The files' contents at the last poll; {@link #isLoadAttempted} is true once loading was
+     * attempted.
+     */
+    private List<ByteBuffer> lastContents;
 
-    private boolean isRead = true;
-    private @Nullable ScheduledExecutorService looks;
+    private boolean isLoadAttempted = true;
+    private @Nullable ScheduledExecutorService poller;
 
     private TlsContext(TlsFiles files) throws TlsFileException {
         this.files = files;
-        this.seen = files.contents();
+        this.lastContents = files.contents();
         this.loaded = load(files);
     }
 
     private record Loaded(SslContext context, Instant end, boolean isCurrent) {}
 
     /**
-     * Reads the files.
+     * Loads the certificate and key.
      *
-     * @throws TlsFileException if one of them is not what it should be; the message says which
+     * @throws TlsFileException if a file is invalid; the message names the file
      */
     public static TlsContext of(TlsFiles files) throws TlsFileException {
         return new TlsContext(files);
@@ -66,47 +69,52 @@ public final class TlsContext implements AutoCloseable {
         return loaded.context;
     }
 
-    /** Whether clients need a certificate too. */
+    /** Returns true if clients must present a certificate. */
     public boolean asksForCertificates() {
         return files.clientAuthorities() != null;
     }
 
-    /** The end of the certificate's validity. */
+    /** Returns when the certificate expires. */
     public Instant end() {
         return loaded.end;
     }
 
-    /** Whether this is the certificate in the files; if not, theirs is not valid. */
+    /**
+     * Returns false if the files have changed but are invalid, so an older certificate is in use.
+     */
     public boolean isCurrent() {
         return loaded.isCurrent;
     }
 
-    /** Watches the files from now on, until this is closed. */
+    /** Starts polling the files for changes, until {@link #close}. */
     public void followFiles() {
-        followFiles(TIME_BETWEEN_LOOKS);
+        followFiles(POLL_INTERVAL);
     }
 
-    void followFiles(Duration timeBetweenLooks) {
+    void followFiles(Duration pollInterval) {
         ScheduledExecutorService thread =
                 Executors.newSingleThreadScheduledExecutor(
                         Thread.ofPlatform().daemon().name("sierra-tls").factory());
         var _ =
                 thread.scheduleWithFixedDelay(
-                        this::look,
-                        timeBetweenLooks.toMillis(),
-                        timeBetweenLooks.toMillis(),
+                        this::pollFiles,
+                        pollInterval.toMillis(),
+                        pollInterval.toMillis(),
                         TimeUnit.MILLISECONDS);
-        looks = thread;
+        poller = thread;
     }
 
-    /** Loads changed files once they stay the same: key and certificate are replaced in turn. */
-    private void look() {
+    /**
+     * Reloads changed files once they are stable, since key and certificate are replaced
+     * separately.
+     */
+    private void pollFiles() {
         List<ByteBuffer> now = files.contents();
-        if (!now.equals(seen)) {
-            seen = now;
-            isRead = false;
-        } else if (!isRead) {
-            isRead = true;
+        if (!now.equals(lastContents)) {
+            lastContents = now;
+            isLoadAttempted = false;
+        } else if (!isLoadAttempted) {
+            isLoadAttempted = true;
             try {
                 loaded = load(files);
             } catch (TlsFileException | RuntimeException e) {
@@ -119,7 +127,7 @@ public final class TlsContext implements AutoCloseable {
     }
 
     private static Loaded load(TlsFiles files) throws TlsFileException {
-        Identity identity = Identity.read(files);
+        TlsIdentity identity = TlsIdentity.read(files);
         SslContextBuilder builder =
                 SslContextBuilder.forServer(identity.key(), identity.chain())
                         .sslProvider(SslProvider.JDK)
@@ -133,7 +141,7 @@ public final class TlsContext implements AutoCloseable {
         Instant end = identity.chain().getFirst().getNotAfter().toInstant();
         try {
             SslContext context = builder.build();
-            tellOf(files, end);
+            logExpiry(files, end);
             return new Loaded(context, end, /* isCurrent= */ true);
         } catch (SSLException e) {
             throw new TlsFileException(
@@ -141,7 +149,7 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    private static void tellOf(TlsFiles files, Instant end) {
+    private static void logExpiry(TlsFiles files, Instant end) {
         if (end.isBefore(Instant.now())) {
             LOG.warn(
                     "clients will reject the certificate in {}: it expired at {}",
@@ -154,7 +162,7 @@ public final class TlsContext implements AutoCloseable {
 
     @Override
     public void close() {
-        ScheduledExecutorService thread = looks;
+        ScheduledExecutorService thread = poller;
         if (thread != null) {
             thread.shutdownNow();
         }

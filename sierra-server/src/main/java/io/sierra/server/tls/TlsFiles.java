@@ -10,12 +10,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files with key and certificate.
+ * The paths of the server's TLS files.
  *
- * @param certificate in PEM, followed by those that lead to its authority; or PKCS#12
- * @param key in PEM; null if it is in the same file as the certificate
+ * @param certificate a PEM certificate chain, leaf first, or a PKCS#12 file
+ * @param key a PEM private key; null if the key is in the certificate file
  * @param passwordFile file whose first line decrypts the key; null if the key is not encrypted
- * @param clientAuthorities authorities for clients' certificates, in PEM; null if clients need none
+ * @param clientAuthorities PEM CA certificates for verifying clients; null if clients need no
+ *     certificate
  */
 public record TlsFiles(
         Path certificate,
@@ -23,7 +24,7 @@ public record TlsFiles(
         @Nullable Path passwordFile,
         @Nullable Path clientAuthorities) {
 
-    /** Contents of the files, for comparison. A file that cannot be read counts as empty. */
+    /** Returns the files' contents, to detect changes. An unreadable file counts as empty. */
     List<ByteBuffer> contents() {
         return Stream.of(certificate, key, passwordFile, clientAuthorities)
                 .filter(Objects::nonNull)

@@ -1,4 +1,7 @@
-/** TLS between server and client: certificates, keys and authorities. */
+/**
+ * TLS between server and client: loading certificates, keys and CAs. Start at {@link
+ * io.sierra.server.tls.TlsContext}.
+ */
 @NullMarked
 package io.sierra.server.tls;
 

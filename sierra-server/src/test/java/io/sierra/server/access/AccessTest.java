@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Storage of users, and access without any. */
+/** Tests the stream and file stores for users, and protected mode. */
 final class AccessTest {
     private final FakeNode node = new FakeNode();
     @TempDir Path directory;
@@ -62,7 +62,7 @@ final class AccessTest {
         "true, 10.0.0.2, 10.0.0.1, false",
         "false, 10.0.0.2, 10.0.0.1, true"
     })
-    void trusts_protected_whoeverIsOnThisMachine(
+    void trusts_inProtectedMode_onlyLocalClients(
             boolean isProtected, String client, String server, boolean isTrusted) throws Exception {
         try (Access access = open(new AccessOptions(null, null, null, isProtected))) {
             assertThat(
@@ -74,7 +74,7 @@ final class AccessTest {
     }
 
     @Test
-    void change_inTheStore_countsOnAllNodesAndAfterAStart() throws Exception {
+    void change_isVisibleOnAllNodesAndAfterRestart() throws Exception {
         try (Access one = open(AccessOptions.OPEN);
                 Access other = open(AccessOptions.OPEN)) {
             one.change("alice", rules("on", "~order-*", "+@read"));
@@ -94,7 +94,7 @@ final class AccessTest {
     }
 
     @Test
-    void change_ofTheDefaultUser_leavesTheConfiguredPassword() throws Exception {
+    void change_defaultUser_keepsConfiguredPassword() throws Exception {
         try (Access access = open(new AccessOptions("secret", null, null, false))) {
             assertThat(access.accounts().everybody().user().isOpen()).isFalse();
             access.change("default", rules("-@admin"));
@@ -106,9 +106,9 @@ final class AccessTest {
         }
     }
 
-    /** A node of a cluster may have no copy of the users, or an old one. */
+    /** A cluster node may hold no replica of {@code $users}, or an outdated replica. */
     @Test
-    void open_othersDoNotAnswer_usersAreUnknownUntilTheyDo() throws Exception {
+    void open_withoutLeader_loadsUsersOnceLeaderResponds() throws Exception {
         Path copy = directory.resolve("users.acl");
         AccessOptions options = new AccessOptions(null, null, copy, false);
         AtomicBoolean answers = new AtomicBoolean();
@@ -137,7 +137,7 @@ final class AccessTest {
     }
 
     @Test
-    void open_copyIsOld_countsUntilTheOthersAnswer() throws Exception {
+    void open_staleCacheFile_isUsedUntilLeaderResponds() throws Exception {
         AccessOptions options =
                 new AccessOptions(null, null, directory.resolve("users.acl"), false);
         AtomicBoolean answers = new AtomicBoolean();
@@ -162,7 +162,7 @@ final class AccessTest {
     }
 
     @Test
-    void file_changesAreSavedAndLoaded() throws Exception {
+    void usersFile_isSavedAndReloaded() throws Exception {
         Path file = directory.resolve("users.acl");
         Files.writeString(file, "user alice on nopass ~a +@read\n");
         try (Access access = open(new AccessOptions(null, file, null, false))) {
@@ -191,7 +191,7 @@ final class AccessTest {
     }
 
     @Test
-    void file_thatIsMissing_isAClearError() {
+    void open_missingUsersFile_throws() {
         Path file = directory.resolve("nosuch.acl");
 
         assertThatExceptionOfType(IOException.class)

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients behind one address, some with an old password. */
+/** Tests password verification for clients that share one address. */
 @Scaled
 @IntegrationTest
 final class LoginsTest {
@@ -28,7 +28,7 @@ final class LoginsTest {
     }
 
     private void setPassword(String name, String password) {
-        User user = User.blank(name).switched(true).withPassword(password.getBytes(UTF_8));
+        User user = User.blank(name).withEnabled(true).withPassword(password.getBytes(UTF_8));
         accounts.replace(Map.of(User.DEFAULT, User.blank(User.DEFAULT), name, user));
     }
 
@@ -42,10 +42,10 @@ final class LoginsTest {
         return outcome.get(20, TimeUnit.SECONDS);
     }
 
-    /** Each guess that counts takes a second after the first ten. */
+    /** After the first ten, each attempt that is charged would take a second. */
     @Test
     @Timeout(60)
-    void check_sameWrongPasswordAgainAndAgain_countsOnce() throws Exception {
+    void check_repeatedWrongPassword_countsAsOneAttempt() throws Exception {
         for (String name : List.of("größe", "客户")) {
             setPassword(name, "new");
             for (int i = 0; i < 100; i++) {
@@ -56,7 +56,7 @@ final class LoginsTest {
     }
 
     @Test
-    void check_wrongPasswordBecomesRight_letsIn() throws Exception {
+    void check_afterPasswordChange_acceptsPreviouslyRejectedPassword() throws Exception {
         assertThat(logIn("alice", "later")).isEqualTo(new Outcome.Refused());
         setPassword("alice", "first");
         assertThat(logIn("alice", "later")).isEqualTo(new Outcome.Refused());

@@ -26,25 +26,25 @@ final class PasswordHashTest {
     }
 
     @Test
-    void of_password_isOfItAndOfNoOther() {
+    void hash_matchesOnlyItsOwnPassword() {
         PasswordHash hash = hashAtDefaultCost(BINARY);
         PasswordHash again = Objects.requireNonNull(PasswordHash.parse(hash.text()));
 
         assertThat(hash.text()).matches("pbkdf2:210000:[0-9a-f]{32}:[0-9a-f]{64}");
         assertThat(again).isEqualTo(hash);
-        assertThat(again.isOf(BINARY)).isTrue();
-        assertThat(again.isOf("x".getBytes(UTF_8))).isFalse();
+        assertThat(again.matches(BINARY)).isTrue();
+        assertThat(again.matches("x".getBytes(UTF_8))).isFalse();
     }
 
-    /** Key by Python's hashlib.pbkdf2_hmac("sha512", b"secret", bytes(8), 2, 32). */
+    /** The key comes from Python's hashlib.pbkdf2_hmac("sha512", b"secret", bytes(8), 2, 32). */
     @Test
-    void isOf_knownKey_isThatOfOtherPrograms() {
+    void matches_hashComputedByPython() {
         PasswordHash hash =
                 PasswordHash.parse(
                         "pbkdf2:2:0000000000000000:"
                             + "be00099da405406fad33e90a40f25102af18b8374b8d0a12000e190edc16748d");
 
-        assertThat(Objects.requireNonNull(hash).isOf("secret".getBytes(UTF_8))).isTrue();
+        assertThat(Objects.requireNonNull(hash).matches("secret".getBytes(UTF_8))).isTrue();
     }
 
     @ParameterizedTest
@@ -56,7 +56,7 @@ final class PasswordHashTest {
                         + "0000000000000000000000000000000000000000000000000000000000000000",
                 "2BB80D537B1DA3E38BD30361AA855686BDE0EACD7162FEF6A25FE97BF527A25B"
             })
-    void parse_whatIsNoHash_isNull(String text) {
+    void parse_malformedHash_returnsNull(String text) {
         assertThat(PasswordHash.parse(text)).isNull();
     }
 }

@@ -56,7 +56,8 @@ final class TrimPermissionWarningTest {
     }
 
     @Test
-    void usersOfAFile_areNamed(@TempDir Path directory) throws IOException {
+    void startup_withUsersFile_warnsAboutUsersWhoCanTrim(@TempDir Path directory)
+            throws IOException {
         Path file = directory.resolve("users.acl");
         Files.write(file, USERS.stream().map(user -> "user " + user).toList());
 
@@ -64,7 +65,7 @@ final class TrimPermissionWarningTest {
     }
 
     @Test
-    void usersOfTheStore_areNamed() throws Exception {
+    void startup_withStoredUsers_warnsAboutUsersWhoCanTrim() throws Exception {
         try (Access access = Access.open(node, AccessOptions.OPEN, CommandTable.load())) {
             for (String user : USERS) {
                 String[] words = user.split(" ", -1);

@@ -1,4 +1,4 @@
-/** Users and rights by themselves. */
+/** Unit tests of users and permissions, without a server. */
 @NullMarked
 package io.sierra.server.access;
 

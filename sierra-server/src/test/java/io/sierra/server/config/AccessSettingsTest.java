@@ -33,9 +33,11 @@ final class AccessSettingsTest {
         assertThat(host.settings().access().isProtected()).isFalse();
     }
 
-    /** Old stores have random ids, and may be used from anywhere. */
+    /**
+     * Stores of earlier releases have random ids, and may have remote clients without passwords.
+     */
     @Test
-    void protectedMode_storeOfAnEarlierRelease_isOffUnlessSomebodyWantsIt() throws Exception {
+    void protectedMode_storeOfEarlierRelease_isOffByDefault() throws Exception {
         makeStore();
         Path meta = host.working.resolve("data/meta.json");
         String old = "\"store_id\" : \"8c0e4df2-4f0c-4ba4-a0a5-8a7d3dc2f6a4\"";
@@ -48,7 +50,7 @@ final class AccessSettingsTest {
     }
 
     @Test
-    void password_isInNoMessage() throws Exception {
+    void password_neverAppearsInMessages() throws Exception {
         host.write("sierra.toml", "[access]\npassword = \"topsecret\"\nusers_file = \"users.acl\"");
         assertThat(host.failure())
                 .contains("access.users_file = users.acl", "together with access.password")

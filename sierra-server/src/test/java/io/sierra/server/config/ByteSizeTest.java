@@ -7,7 +7,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sizes as people write them. */
 final class ByteSizeTest {
     @ParameterizedTest
     @CsvSource({
@@ -22,13 +21,13 @@ final class ByteSizeTest {
         "10GB, 10737418240",
         "1T, 1099511627776",
     })
-    void parse_size_isBytes(String text, long bytes) {
+    void parse_validSize_returnsBytes(String text, long bytes) {
         assertThat(ByteSize.parse(text)).isEqualTo(bytes);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "MB", "-1", "1.5GB", "1 2", "1XB", "1MBB", "99999999999TB"})
-    void parse_otherText_isRefused(String text) {
+    void parse_malformedSize_throws(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> ByteSize.parse(text));
     }
 
@@ -40,7 +39,7 @@ final class ByteSizeTest {
         "1536, 1536 bytes",
         "268435456, 256MB"
     })
-    void format_bytes_isShortestExactForm(long bytes, String text) {
+    void format_usesLargestExactUnit(long bytes, String text) {
         assertThat(ByteSize.format(bytes)).isEqualTo(text);
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files as people and editors write them: read as they are meant, or refused. */
+/** Tests that configuration files are either read as intended or rejected. */
 final class ConfigFileTest {
     private static final Map<String, String> FILES =
             Map.of(
@@ -43,7 +43,7 @@ final class ConfigFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a.toml", "a.yaml", "a.json"})
-    void read_asEditorsSaveIt_isTheSame(String name) throws Exception {
+    void read_ignoresByteOrderMarkAndLineEndings(String name) throws Exception {
         String text = textOf(name);
         List<String> variants =
                 List.of(
@@ -82,7 +82,7 @@ final class ConfigFileTest {
                 "a.yaml | node.count<c>: 1 | 00A0 | NO-BREAK SPACE)",
                 "a.yaml | sync.policy: <c>os | 2018 | LEFT SINGLE QUOTATION MARK)"
             })
-    void read_unusualCharacter_isNamed(String name, String line, String code, String hint)
+    void read_unusualCharacter_isNamedInError(String name, String line, String code, String hint)
             throws Exception {
         host.configFile = Path.of(name);
         host.write(
@@ -95,7 +95,7 @@ final class ConfigFileTest {
     }
 
     @Test
-    void read_unusualCharacterInAStringOrComment_isNotBlamed() throws Exception {
+    void read_unusualCharacterInStringOrComment_isNotNamedInError() throws Exception {
         host.write("sierra.toml", "dir = \"a\u00A0b\" x # \u2013\n");
 
         assertThat(host.failure()).contains("line 1").doesNotContain("U+");
@@ -103,7 +103,7 @@ final class ConfigFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a.toml", "a.yaml", "a.json"})
-    void read_otherEncoding_isRefusedByName(String name) throws Exception {
+    void read_nonUtf8File_isRejectedWithEncodingHint(String name) throws Exception {
         for (Charset utf16 : List.of(UTF_16LE, UTF_16BE)) {
             assertThat(failureOf(name, textOf(name), utf16))
                     .endsWith(name + " is UTF-16: save it as UTF-8");
@@ -128,7 +128,7 @@ final class ConfigFileTest {
                     a.yaml | 'dir: [a, b]'     | dir = a,b
                     a.toml | 'partition.count = [8]' | partition.count = 8
                     """)
-    void read_valueOfAnotherForm_isRefused(String name, String text, String problem)
+    void read_valueOfWrongType_isRejected(String name, String text, String problem)
             throws Exception {
         assertThat(failureOf(name, text)).contains(problem + " (", "): must be ");
     }
@@ -149,7 +149,7 @@ final class ConfigFileTest {
                     a.yaml | 'sync:\n\tpolicy: os'                           | line 2, column 1: found character
                     a.yaml | 'dir'                                          | the file must contain keys and values
                     """)
-    void read_whatCouldMeanSomethingElse_isRefused(String name, String text, String problem)
+    void read_ambiguousContent_isRejected(String name, String text, String problem)
             throws Exception {
         assertThat(failureOf(name, text.replace("\\n", "\n"))).contains(name).contains(problem);
     }
@@ -157,7 +157,7 @@ final class ConfigFileTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"", "---\n", "# dir: a\n", "sync:\n#  policy: os\nnodes:\n", "---\n...\n"})
-    void read_nothingButCommentsAndGroups_isTheDefaults(String text) throws Exception {
+    void read_onlyCommentsAndEmptySections_yieldsDefaults(String text) throws Exception {
         Settings defaults = host.settings();
 
         host.configFile = Path.of("a.yaml");
@@ -166,7 +166,7 @@ final class ConfigFileTest {
     }
 
     @Test
-    void read_emptyFile_isAWarning() throws Exception {
+    void read_emptyFile_warns() throws Exception {
         host.write("sierra.toml", "");
 
         assertThat(host.load().warnings())
@@ -174,7 +174,7 @@ final class ConfigFileTest {
     }
 
     @Test
-    void read_valuesAsTemplatesAndPeopleWriteThem_areUnderstood() throws Exception {
+    void read_alternativeNumberAndBooleanSpellings_areAccepted() throws Exception {
         host.configFile = Path.of("a.yaml");
         host.write(
                 "a.yaml",
@@ -195,7 +195,7 @@ final class ConfigFileTest {
     }
 
     @Test
-    void read_emptyDocumentsAroundTheSettings_doNotHideThem() throws Exception {
+    void read_emptyYamlDocuments_areSkipped() throws Exception {
         host.configFile = Path.of("a.yaml");
         host.write("a.yaml", "---\n# A licence.\n---\npartition.count: 8\n---\n");
 

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files for deployments: their settings exist and fit together. */
+/** Checks that the Docker and Kubernetes files use only existing, consistent settings. */
 final class DeploymentFilesTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern NAME = Pattern.compile("\\bSIERRA_[A-Z_]+\\b");
 
-    /** A variable in Compose, or in one line or two of Kubernetes. */
+    /** Matches an environment variable and its value in a Compose or Kubernetes file. */
     private static final Pattern VALUE =
             Pattern.compile(
                     "(?m)(?:name: )?(SIERRA_[A-Z_]+)(?:,|: |\\n) *(?:value:"
@@ -39,7 +39,7 @@ final class DeploymentFilesTest {
     }
 
     @Test
-    void everyVariableThatTheyName_isKnown() throws IOException {
+    void deploymentFiles_useOnlyKnownEnvironmentVariables() throws IOException {
         Set<String> known =
                 new HashSet<>(Set.of("SIERRA_JAVA_OPTS", "SIERRA_HEAP", Host.INSTALLATION));
         Options.ALL.values().forEach(option -> known.add(option.environmentName()));
@@ -56,7 +56,7 @@ final class DeploymentFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"docker/compose.cluster.yml", "deploy/kubernetes/statefulset.yaml"})
-    void settingsOfANode_areAccepted(String file) throws Exception {
+    void clusterDeploymentSettings_areValid(String file) throws Exception {
         String text = Files.readString(ROOT.resolve(file)).replace("$(POD_IP)", "10.0.0.1");
         Map<String, String> environment = new HashMap<>();
         VALUE.matcher(text)

@@ -14,7 +14,7 @@ final class ExampleConfigTest {
     private static final Path EXAMPLE = Path.of("../config/sierra.toml").toAbsolutePath();
 
     @Test
-    void exampleHoldsExactlyTheKnownKeysWithTheirDefaults() {
+    void exampleFile_listsAllSettingsWithTheirDefaults() {
         ConfigFile example = ConfigFile.read(EXAMPLE);
 
         assertThat(example.values().keySet())
@@ -28,7 +28,7 @@ final class ExampleConfigTest {
     }
 
     @Test
-    void exampleSaysOfEachUnusedKeyWhyItIsUnused() throws Exception {
+    void exampleFile_explainsEachIgnoredSetting() throws Exception {
         String text = Files.readString(EXAMPLE);
 
         for (Option<?> option : Options.ALL.values()) {
@@ -42,7 +42,7 @@ final class ExampleConfigTest {
     }
 
     @Test
-    void exampleWorksAsItIs(@TempDir Path root) throws Exception {
+    void exampleFile_loadsWithoutWarnings(@TempDir Path root) throws Exception {
         TestHost host = new TestHost(root);
         Settings defaults = host.settings();
 

@@ -8,16 +8,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Facts about the machine and the user. */
 final class HostTest {
     @Test
-    void homeOf_variable_isStrongerThanTheAccount() {
+    void homeOf_prefersHomeVariableOverUserHome() {
         assertThat(Host.homeOf(Map.of("HOME", "/tmp/x"), "/root")).isEqualTo(Path.of("/tmp/x"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "x", "~"})
-    void homeOf_noAbsolutePath_isThatOfTheAccount(String variable) {
+    void homeOf_missingOrRelativeHomeVariable_fallsBackToUserHome(String variable) {
         assertThat(Host.homeOf(Map.of("HOME", variable), "/root")).isEqualTo(Path.of("/root"));
         assertThat(Host.homeOf(Map.of(), "/root")).isEqualTo(Path.of("/root"));
     }

@@ -2,7 +2,7 @@ package io.sierra.server.config;
 
 import java.util.List;
 
-/** A setting as the reference manual sees it; {@link Option} itself is private to this package. */
+/** A public view of the package-private {@link Option}, for the tests of the reference manual. */
 public record KnownSetting(String key, String allowed, String variable, boolean isUsed) {
     public static List<KnownSetting> all() {
         return Options.ALL.values().stream()

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Sources of settings, their precedence, and errors about wrong ones. */
+/** Tests the sources of settings, their precedence, and the errors for invalid settings. */
 final class SettingsLoaderTest {
     @TempDir Path root;
     TestHost host;
@@ -25,7 +25,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_nothingSet_isTheDefaults() throws Exception {
+    void load_nothingSet_returnsDefaults() throws Exception {
         SettingsLoader.Loaded loaded = host.load();
 
         Settings settings = loaded.settings();
@@ -47,7 +47,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void eachSourceWinsOverTheOnesBefore() throws Exception {
+    void load_appliesSourcesInOrderOfPrecedence() throws Exception {
         assertThat(host.settings().partition().count()).isEqualTo(32);
         host.writeInstalledConfig("sierra.toml", "partition.count = 39");
         assertThat(host.load().warnings()).isEmpty();
@@ -69,7 +69,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void aListOfWords_isAnArrayInAFile() throws Exception {
+    void load_wordListAsArray_isAccepted() throws Exception {
         host.write("sierra.toml", "[stream]\nids_like_options = [\"PAYLOADS\", \"FORM\"]");
 
         assertThat(host.settings().stream().idsLikeOptions())
@@ -77,7 +77,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_twoFiles_saysWhichOneCounts() throws Exception {
+    void load_twoConfigFiles_warnsWhichIsUsed() throws Exception {
         host.write("sierra.json", "{}");
         host.write("sierra.yml", "");
 
@@ -90,7 +90,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_sameContentInEachFormat_isTheSame() throws Exception {
+    void load_tomlYamlAndJson_yieldSameSettings() throws Exception {
         host.write(
                 "a.toml",
                 """
@@ -158,7 +158,7 @@ final class SettingsLoaderTest {
                     sync.policy                 | never     | always, interval, os
                     threads.read                | 1025      | a whole number of threads, 1 to 1024, or
                     """)
-    void load_wrongValue_namesKeyValueOriginAndWhatIsAllowed(
+    void load_invalidValue_reportsKeyValueOriginAndAllowedValues(
             String key, String value, String allowed) throws Exception {
         host.write("sierra.toml", key + " = \"" + value + "\"");
 
@@ -171,7 +171,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_valuesThatDoNotGoTogether_areRefused() {
+    void load_conflictingValues_areRejected() {
         host.environment.put("SIERRA_BUCKET_COUNT", "6");
         host.environment.put("SIERRA_PARTITION_COUNT", "5");
         host.flags.put("threads.write", "4");
@@ -196,7 +196,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_problemsInAllSources_areReportedAtOnce() throws Exception {
+    void load_errorsFromAllSources_areReportedTogether() throws Exception {
         host.write("sierra.toml", "bucket.count = -1\nnetwrok.client_address = \"a:1\"");
         host.environment.put("SIERRA_SYNC_POLICY", "seldom");
         host.flags.put("network.client_address", "nowhere");
@@ -216,21 +216,21 @@ final class SettingsLoaderTest {
         "dirr, did you mean dir?",
         "bucket, 'this is a section with the settings bucket.count, bucket.ids'",
     })
-    void load_unknownKey_isRefusedWithAHint(String key, String hint) throws Exception {
+    void load_misspeltKey_isRejectedWithSuggestion(String key, String hint) throws Exception {
         host.write("sierra.toml", key + " = 1");
 
         assertThat(host.failure()).contains(key + " (", "unknown setting; " + hint);
     }
 
     @Test
-    void load_keyThatResemblesNothing_isRefusedWithoutAHint() throws Exception {
+    void load_unknownKey_isRejectedWithoutSuggestion() throws Exception {
         host.write("sierra.toml", "colour.of.the.sky = 1");
 
         assertThat(host.failure()).endsWith("sierra.toml): unknown setting");
     }
 
     @Test
-    void load_unknownVariable_isAWarning() throws Exception {
+    void load_unknownEnvironmentVariable_warns() throws Exception {
         host.environment.put("SIERRA_SYNC_POLICE", "always");
         host.environment.put("SIERRA_JAVA_OPTS", "-Xmx1g");
         host.environment.put("SIERRA_HEAP", "2g");
@@ -243,21 +243,21 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_variableWithDots_isThatOfSierraDb() throws Exception {
+    void load_environmentVariableWithDots_isAccepted() throws Exception {
         host.environment.put("SIERRA_NETWORK.CLIENT_ADDRESS", "127.0.0.1:1");
 
         assertThat(host.settings().network().clientAddress().port()).isEqualTo(1);
     }
 
     @Test
-    void environmentNames_areDifferentForAllKeys() {
+    void environmentVariableNames_areUnique() {
         assertThat(Options.ALL.values().stream().map(Option::environmentName))
                 .doesNotHaveDuplicates()
                 .contains("SIERRA_NETWORK_CLIENT_ADDRESS", "SIERRA_DIR");
     }
 
     @Test
-    void load_unusedKeys_areNamedInOneLineOnlyIfTheyAskForSomething() throws Exception {
+    void load_ignoredSettings_warnOnlyIfNotAtDefault() throws Exception {
         host.write(
                 "sierra.toml",
                 "segment.compression = true\nheartbeat.interval_ms = 500\nnetwork.mdns = false");
@@ -270,7 +270,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_entryOfNodes_countsNodesAndIsChosenByIndex() throws Exception {
+    void load_nodeEntries_setNodeCount_andAreSelectedByIndex() throws Exception {
         host.write("sierra.toml", "[[nodes]]\ndir = \"one\"\n[[nodes]]\ndir = \"two\"\n");
 
         assertThat(host.failure())
@@ -285,21 +285,21 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_typoInNodes_isRefused() throws Exception {
+    void load_unknownKeyInNodeEntry_isRejected() throws Exception {
         host.write("sierra.toml", "[[nodes]]\nbucket.cuont = 1\n");
 
         assertThat(host.failure()).contains("bucket.cuont (", "nodes[0]): unknown setting");
     }
 
     @Test
-    void load_missingFile_isRefused() {
+    void load_missingFile_isRejected() {
         host.configFile = Path.of("none.toml");
 
         assertThat(host.failure()).contains("none.toml: no such file");
     }
 
     @Test
-    void load_otherExtension_isRefused() throws Exception {
+    void load_unsupportedFileExtension_isRejected() throws Exception {
         host.configFile = Path.of("sierra.ini");
         host.write("sierra.ini", "");
 
@@ -308,7 +308,7 @@ final class SettingsLoaderTest {
 
     @ParameterizedTest
     @CsvSource({"a.toml, 'x = ['", "a.json, '{\"dir\":'", "a.yaml, 'a: [b'"})
-    void load_brokenFile_namesFileAndLine(String name, String text) throws Exception {
+    void load_syntaxError_reportsFileAndLine(String name, String text) throws Exception {
         host.configFile = Path.of(name);
         host.write(name, text);
 
@@ -317,7 +317,7 @@ final class SettingsLoaderTest {
 
     @ParameterizedTest
     @CsvSource({"a.json, '{\"dir\":1,\"dir\":2}'", "a.yaml, 'dir: 1\ndir: 2'"})
-    void load_keyTwice_isRefused(String name, String text) throws Exception {
+    void load_duplicateKey_isRejected(String name, String text) throws Exception {
         host.configFile = Path.of(name);
         host.write(name, text);
 
@@ -325,7 +325,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_twoVariablesForOneSetting_areRefusedIfTheyDiffer() throws Exception {
+    void load_twoVariablesForOneSetting_areRejectedIfTheyDiffer() throws Exception {
         host.environment.put("SIERRA_PARTITION_COUNT", "4");
         host.environment.put("SIERRA_PARTITION.COUNT", "4");
         assertThat(host.settings().partition().count()).isEqualTo(4);
@@ -349,7 +349,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void archive_mustBeOutsideOfTheData() throws Exception {
+    void archiveDirectory_mustBeOutsideDataDirectory() throws Exception {
         host.write("sierra.toml", "dir = \"data\"\n[archive]\ndirectory = \"data/old\"");
         assertThat(host.failure()).contains("archive.directory", "outside of the data directory");
 

@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A machine of its own for one test: a home, a working directory and an environment. */
+/** An isolated fake machine for one test: home directory, working directory and environment. */
 final class TestHost {
     static final int PROCESSORS = 6;
 
@@ -55,7 +55,7 @@ final class TestHost {
         return load().settings();
     }
 
-    /** Message of a load that must fail. */
+    /** Loads the settings, expects a failure, and returns its message. */
     String failure() {
         try {
             load();

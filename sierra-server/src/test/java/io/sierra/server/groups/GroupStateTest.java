@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Changes of a group's state, whoever makes them. */
+/** Tests the state transitions of {@link Group}. */
 @IntegrationTest
 final class GroupStateTest {
     private static final Filter FILTER = new Filter(List.of("größe"), "客户-");
@@ -29,11 +29,11 @@ final class GroupStateTest {
         return new Member(UUID.randomUUID(), name, 1, 1_797_930_000_000L);
     }
 
-    /** Lets members hand over what they have too much of, as their nodes do, until all is well. */
-    private static Group settled(Group group) {
+    /** Hands partitions over, as the members' nodes would, until the group is balanced. */
+    private static Group rebalanced(Group group) {
         for (Member member : group.members()) {
-            for (int id : group.toHandOver(member.id())) {
-                return settled(
+            for (int id : group.partitionsToRelease(member.id())) {
+                return rebalanced(
                         group.handedOver(
                                 member.id(), Map.of(id, group.partitions().get(id).next())));
             }
@@ -43,8 +43,7 @@ final class GroupStateTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void membersComeAndGo_eachPartitionHasOneOwner_andAllHaveEquallyMany(long seed)
-            throws IOException {
+    void randomJoinsAndLeaves_keepPartitionsEvenlyAssigned(long seed) throws IOException {
         Random random = new Random(seed);
         Group group = Group.startingAt(new long[1 + random.nextInt(100)], FILTER, 0);
         List<Member> members = new ArrayList<>();
@@ -56,7 +55,7 @@ final class GroupStateTest {
                 Member gone = members.remove(random.nextInt(members.size()));
                 group = group.without(gone::equals);
             }
-            group = settled(group);
+            group = rebalanced(group);
 
             assertThat(group.members()).isEqualTo(members);
             Group current = group;
@@ -72,10 +71,10 @@ final class GroupStateTest {
         }
     }
 
-    /** The hand-overs come to an end, too: {@link #settled} would not return otherwise. */
+    /** Also checks that rebalancing terminates: otherwise {@link #rebalanced} would not return. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void unreadablePartitions_goToNodesThatCanReadThem_andTheRestIsDividedEqually(long seed)
+    void unreadablePartitions_moveToHealthyNodes_andOthersStayBalanced(long seed)
             throws IOException {
         Random random = new Random(seed);
         int count = 32;
@@ -87,7 +86,7 @@ final class GroupStateTest {
             Set<Integer> failed =
                     random.ints(random.nextInt(40), 0, count).boxed().collect(toSet());
             Member changed = group.members().get(random.nextInt(5));
-            group = settled(group.updated(changed.with(/* newHang= */ null, failed)));
+            group = rebalanced(group.updated(changed.with(/* newHang= */ null, failed)));
 
             Map<UUID, Integer> sound = new HashMap<>();
             for (int id = 0; id < count; id++) {
@@ -113,7 +112,7 @@ final class GroupStateTest {
     }
 
     @Test
-    void hangsAndTimeouts_areStored() throws IOException {
+    void stallsAndTimeouts_surviveSerialization() throws IOException {
         Member gone = member("gone");
         Group group =
                 Group.startingAt(new long[2], FILTER, 0)
@@ -127,11 +126,11 @@ final class GroupStateTest {
     }
 
     @Test
-    void positions_moveByTheirOwnerOnly() {
+    void checkpoint_isAdvancedOnlyByPartitionOwner() {
         Member first = member("first");
         Member second = member("second");
         Group group =
-                settled(
+                rebalanced(
                         Group.startingAt(new long[2], FILTER, 0)
                                 .with(first, FILTER)
                                 .with(second, FILTER));

@@ -17,9 +17,9 @@ class DidYouMeanTest {
         "PAYOLDA, 2",
         "'', 7"
     })
-    void distance_countsSlips(String word, int slips) {
-        assertThat(DidYouMean.distance(word, "PAYLOAD")).isEqualTo(slips);
-        assertThat(DidYouMean.distance("PAYLOAD", word)).isEqualTo(slips);
-        assertThat(DidYouMean.isOneSlip(word, "PAYLOAD")).isEqualTo(slips == 1);
+    void distance_countsTypos(String word, int typos) {
+        assertThat(DidYouMean.distance(word, "PAYLOAD")).isEqualTo(typos);
+        assertThat(DidYouMean.distance("PAYLOAD", word)).isEqualTo(typos);
+        assertThat(DidYouMean.isOneSlip(word, "PAYLOAD")).isEqualTo(typos == 1);
     }
 }

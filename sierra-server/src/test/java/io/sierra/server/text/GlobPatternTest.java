@@ -35,7 +35,7 @@ class GlobPatternTest {
         "*é, aé",
         "*ab, aab"
     })
-    void matches(String pattern, String text) {
+    void matches_matchingText_returnsTrue(String pattern, String text) {
         assertThat(GlobPattern.of(pattern).matches(text)).isTrue();
     }
 
@@ -57,17 +57,17 @@ class GlobPatternTest {
         "é, è",
         "*a, ab"
     })
-    void matchesNot(String pattern, String text) {
+    void matches_nonMatchingText_returnsFalse(String pattern, String text) {
         assertThat(GlobPattern.of(pattern).matches(text)).isFalse();
     }
 
     @Test
-    void onlyTheGivenLengthIsLookedAt() {
+    void matches_ignoresBytesBeyondLength() {
         assertThat(GlobPattern.of("ab").matches(new byte[] {'a', 'b', 'c'}, 2)).isTrue();
     }
 
     @Test
-    void manyStars_takeNoLongTime() {
+    void matches_manyWildcards_doesNotTakeExponentialTime() {
         GlobPattern pattern = GlobPattern.of("*a".repeat(500) + "b");
 
         assertTimeoutPreemptively(

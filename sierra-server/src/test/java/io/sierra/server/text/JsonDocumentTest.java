@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jackson decides what is JSON. */
+/** Tests the JSON validator, with Jackson as the reference. */
 @IntegrationTest
 class JsonDocumentTest {
     private static final JsonFactory FACTORY = new JsonFactory();
@@ -63,12 +63,12 @@ class JsonDocumentTest {
                 "{\"a\" 1}",
                 "\"\t\""
             })
-    void otherText_isNone(String text) {
+    void malformedJson_isRejected(String text) {
         assertThat(isDocument(text)).isFalse();
     }
 
     @Test
-    void depth_isLimited() {
+    void nestingBeyondMaxDepth_isRejected() {
         int limit = JsonDocument.MAX_DEPTH;
 
         assertThat(isDocument("[".repeat(limit) + "]".repeat(limit))).isTrue();
@@ -78,12 +78,12 @@ class JsonDocumentTest {
     }
 
     @Test
-    void lengthEndsTheDocument() {
+    void bytesBeyondLength_areIgnored() {
         assertThat(document.is(new byte[] {'1', '2', 'x'}, 2)).isTrue();
     }
 
     @Test
-    void mutatedDocuments_areJudgedAsByJackson() {
+    void randomlyMutatedDocuments_getSameResultAsJackson() {
         long seed = 20261121;
         Random random = new Random(seed);
         int valid = 0;
@@ -93,7 +93,7 @@ class JsonDocumentTest {
             assertThat(isDocument(text)).as("seed %s: %s", seed, text).isEqualTo(expected);
             valid += expected ? 1 : 0;
         }
-        // A test with all or none valid would show little.
+        // The comparison is meaningful only with a mix of valid and invalid documents.
         assertThat(valid).isBetween(MUTATIONS / 20, MUTATIONS / 2);
     }
 

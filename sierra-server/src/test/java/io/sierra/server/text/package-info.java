@@ -1,4 +1,4 @@
-/** Tests of words. */
+/** Tests of the text parsers. */
 @NullMarked
 package io.sierra.server.text;
 

@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** Keys in the forms in which programs write them. */
+/** Tests the private key formats that common tools write. */
 final class PemFileTest {
     private static PrivateKey newKey(String algorithm, int bits) throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
@@ -26,19 +26,21 @@ final class PemFileTest {
                 .key(new char[0]);
     }
 
-    /** The form of cert-manager. */
+    /** The format that cert-manager writes. */
     @Test
     void key_inPkcs1_isRead() throws Exception {
         PrivateKey key = newKey("RSA", 2048);
         byte[] pkcs8 = key.getEncoded();
-        int behindTheAlgorithm = 26;
+        int headerLength = 26;
 
-        byte[] pkcs1 = Arrays.copyOfRange(pkcs8, behindTheAlgorithm, pkcs8.length);
+        byte[] pkcs1 = Arrays.copyOfRange(pkcs8, headerLength, pkcs8.length);
 
         assertThat(read(TestIdentity.pem("RSA PRIVATE KEY", pkcs1))).isEqualTo(key);
     }
 
-    /** The form of {@code openssl ecparam -genkey}, with the curve once more in front. */
+    /**
+     * The format of {@code openssl ecparam -genkey}, which repeats the curve in a leading block.
+     */
     @Test
     void key_inSec1_isRead() throws Exception {
         ECPrivateKey key = (ECPrivateKey) newKey("EC", 384);
@@ -55,10 +57,10 @@ final class PemFileTest {
         assertThat(read.getS()).isEqualTo(key.getS());
         assertThat(read.getParams()).isEqualTo(key.getParams());
         for (int end = 0; end < sec1.length(); end += 2) {
-            String damaged =
+            String truncated =
                     TestIdentity.pem("EC PRIVATE KEY", hex.parseHex(sec1.substring(0, end)));
             assertThatExceptionOfType(TlsFileException.class)
-                    .isThrownBy(() -> read(damaged))
+                    .isThrownBy(() -> read(truncated))
                     .withMessage(
                             "tls.key = größe.key: the private key is corrupt or has an unsupported"
                                     + " type");
@@ -66,7 +68,7 @@ final class PemFileTest {
     }
 
     @Test
-    void key_encryptedInAnOldWay_isRefusedWithTheWayOut() {
+    void key_withLegacyEncryption_isRejectedWithConversionHint() {
         String text =
                 """
                 -----BEGIN RSA PRIVATE KEY-----

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files that are understood, errors about others, and changes of files. */
+/** Tests loading, rejecting and reloading of TLS files. */
 @IntegrationTest
 final class TlsContextTest {
     @TempDir static Path directory;
@@ -45,14 +45,14 @@ final class TlsContextTest {
         return TlsContext.of(new TlsFiles(certificate, key, password, null));
     }
 
-    private static void assertRefused(TlsFiles files, String message, Object... values) {
+    private static void assertRejected(TlsFiles files, String message, Object... values) {
         assertThatExceptionOfType(TlsFileException.class)
                 .isThrownBy(() -> TlsContext.of(files))
                 .withMessage(message, values);
     }
 
     @Test
-    void pem_inOneFileOrInTwo_andPkcs12_areUnderstood() throws Exception {
+    void combinedPem_separatePem_andPkcs12_areLoaded() throws Exception {
         Path both =
                 Files.writeString(
                         directory.resolve("both.pem"),
@@ -66,17 +66,17 @@ final class TlsContextTest {
     }
 
     @Test
-    void encryptedKey_isOpenedByItsPassword() throws Exception {
+    void encryptedKey_requiresCorrectPassword() throws Exception {
         Path key = directory.resolve("encrypted.key");
         Files.writeString(key, TestIdentity.pem("ENCRYPTED PRIVATE KEY", encrypted(server.key())));
         Path wrong = Files.writeString(directory.resolve("wrong"), "another");
 
         assertThat(load(server.certificate(), key, password).current().isServer()).isTrue();
-        assertRefused(
+        assertRejected(
                 new TlsFiles(server.certificate(), key, null, null),
                 "tls.key = %s: the private key is encrypted: set tls.password_file",
                 key);
-        assertRefused(
+        assertRejected(
                 new TlsFiles(server.certificate(), key, wrong, null),
                 "tls.key = %s: the password in tls.password_file does not decrypt the private key",
                 key);
@@ -96,7 +96,7 @@ final class TlsContextTest {
                 Cipher.ENCRYPT_MODE,
                 SecretKeyFactory.getInstance(algorithm)
                         .generateSecret(new PBEKeySpec(PASSWORD.toCharArray())));
-        // The file's name for it; the JDK does not know its own.
+        // Key files name the algorithm PBES2; the JDK cannot encode its own name for it.
         AlgorithmParameters parameters = AlgorithmParameters.getInstance("PBES2");
         parameters.init(cipher.getParameters().getEncoded());
         return new EncryptedPrivateKeyInfo(
@@ -105,64 +105,64 @@ final class TlsContextTest {
     }
 
     @Test
-    void wrongFiles_areRefusedByTheNameOfTheirSetting() throws Exception {
+    void invalidFiles_areRejected_andErrorNamesSetting() throws Exception {
         Path missing = directory.resolve("missing");
         Path text = Files.writeString(directory.resolve("text"), "x");
-        Path damaged =
+        Path corrupt =
                 Files.writeString(
                         directory.resolve("damaged.key"),
                         TestIdentity.pem("RSA PRIVATE KEY", new byte[8]));
 
-        assertRefused(
+        assertRejected(
                 new TlsFiles(missing, server.key(), null, null),
                 "tls.certificate = %s: no such file",
                 missing);
-        assertRefused(
+        assertRejected(
                 new TlsFiles(directory, server.key(), null, null),
                 "tls.certificate = %s: the file cannot be read",
                 directory);
-        assertRefused(
+        assertRejected(
                 new TlsFiles(text, server.key(), null, null),
                 "tls.certificate = %s: the file is neither PEM nor a PKCS#12 file that opens with"
                         + " the password in tls.password_file",
                 text);
-        assertRefused(
+        assertRejected(
                 new TlsFiles(server.key(), null, null, null),
                 "tls.certificate = %s: the file contains no certificate",
                 server.key());
-        assertRefused(
+        assertRejected(
                 new TlsFiles(server.certificate(), null, null, null),
                 "tls.certificate = %s: the file contains no private key",
                 server.certificate());
-        assertRefused(
+        assertRejected(
                 new TlsFiles(server.certificate(), text, null, null),
                 "tls.key = %s: the file contains no private key",
                 text);
-        assertRefused(
-                new TlsFiles(server.certificate(), damaged, null, null),
+        assertRejected(
+                new TlsFiles(server.certificate(), corrupt, null, null),
                 "tls.key = %s: the private key is corrupt or has an unsupported type",
-                damaged);
-        assertRefused(
+                corrupt);
+        assertRejected(
                 new TlsFiles(server.certificate(), other.key(), null, null),
                 "tls.certificate = %s: the private key in tls.key = %s does not match the"
                         + " certificate",
                 server.certificate(),
                 other.key());
-        assertRefused(
+        assertRejected(
                 new TlsFiles(server.certificate(), server.key(), null, text),
                 "tls.client_authorities = %s: the file contains no certificate",
                 text);
     }
 
     @Test
-    void intermediateBeforeTheCertificate_isRefusedWithTheRightOrder() throws Exception {
+    void chainInWrongOrder_isRejected_andErrorGivesCorrectOrder() throws Exception {
         Path chain =
                 Files.writeString(
                         directory.resolve("chain.crt"),
                         Files.readString(other.certificate())
                                 + Files.readString(server.certificate()));
 
-        assertRefused(
+        assertRejected(
                 new TlsFiles(chain, server.key(), null, null),
                 "tls.certificate = %s: the certificate that matches the private key must come first"
                         + " in the file: put CN=server before CN=other",
@@ -170,7 +170,7 @@ final class TlsContextTest {
     }
 
     @Test
-    void filesThatChange_areReadAgain_andBadOnesChangeNothing() throws Exception {
+    void changedFiles_areReloaded_unlessInvalid() throws Exception {
         Path certificate = directory.resolve("current.crt");
         Path key = directory.resolve("current.key");
         copy(server, certificate, key);

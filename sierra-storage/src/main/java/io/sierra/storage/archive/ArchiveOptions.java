@@ -4,14 +4,14 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where old segments go, and when.
+ * Cold storage settings: where old segments move, and when.
  *
- * @param directory outside of the store, with a file named {@value Archiver#MARKER} in it; null if
- *     none is moved
- * @param after time from the end of a segment until it is moved
+ * @param directory a directory outside the store that contains a file named {@value
+ *     Archiver#MARKER}; null to move nothing
+ * @param after the age, counted from its sealing, at which a segment moves
  */
 public record ArchiveOptions(@Nullable String directory, Duration after) {
-    /** Nothing is moved; what is in an archive stays there. */
+    /** Moves no segments. Segments that are already in cold storage stay there. */
     public static final ArchiveOptions OFF = new ArchiveOptions(null, Duration.ZERO);
 
     public ArchiveOptions {

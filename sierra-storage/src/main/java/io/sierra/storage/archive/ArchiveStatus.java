@@ -1,14 +1,14 @@
 package io.sierra.storage.archive;
 
 /**
- * How much of a store is where. Lengths are those of segments' files, without indexes.
+ * Cold storage statistics of a store. Sizes count segment files and exclude indexes.
  *
- * @param directory that segments are moved to; empty if none is set
- * @param localSegments in the store's directory, the open ones included; 0 if no archive {@link
- *     #isUsed}
- * @param dueSegments those of them that are old enough and wait to be moved, or for the end of
- *     their grace period
- * @param problem reason why the archive is not there or takes no more; empty if there is none
+ * @param directory the cold storage directory; empty if none is set
+ * @param localSegments segments in the store's directory, including the open segments; 0 unless
+ *     {@link #isUsed}
+ * @param dueSegments local segments that are old enough, and wait to be moved or for their grace
+ *     period to end
+ * @param problem why cold storage is unavailable or accepts no more segments; empty if healthy
  */
 public record ArchiveStatus(
         String directory,
@@ -18,10 +18,10 @@ public record ArchiveStatus(
         long localBytes,
         int dueSegments,
         String problem) {
-    /** Status of a store without an archive. */
+    /** The status of a store without cold storage. */
     public static final ArchiveStatus OFF = new ArchiveStatus("", 0, 0, 0, 0, 0, "");
 
-    /** Whether segments are in an archive, or are to go there. */
+    /** Returns true if cold storage is configured or already holds segments. */
     public boolean isUsed() {
         return !directory.isEmpty() || archivedSegments > 0;
     }
@@ -56,7 +56,7 @@ public record ArchiveStatus(
                 problem);
     }
 
-    /** The status after one of the due segments has gone. */
+    /** Returns the status after one due segment has moved. */
     ArchiveStatus afterMove(long lengthBytes) {
         return new ArchiveStatus(
                 directory,

@@ -34,23 +34,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the old segments of a store to its archive, oldest first, on a thread of its own: the
- * archive may hang. {@link BucketArchive} has the steps of a move.
+ * Moves a store's old segments to cold storage, oldest first. Runs on a dedicated thread, because
+ * cold storage may hang. {@link BucketArchive} implements the steps of a move.
  *
- * <p>The clock decides only when a segment moves, so a wrong one loses nothing. These stay:
+ * <p>The clock decides only when a segment moves, so a wrong clock loses nothing. Segments stay
+ * local if they:
  *
  * <ul>
- *   <li>segments with users, or with orders to erase that wait: a start reads them;
- *   <li>damaged ones: the scrub leaves the archive out.
+ *   <li>contain user accounts or pending tombstones, which startup reads;
+ *   <li>are corrupt, because the scrub does not check cold storage.
  * </ul>
  */
 public final class Archiver implements AutoCloseable {
-    /** Name of the file by which an operator tells an archive from an empty mount point. */
+    /** Name of the marker file that distinguishes cold storage from an empty mount point. */
     public static final String MARKER = "sierradb-archive";
 
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
 
-    private static final Duration PAUSE = Duration.ofSeconds(10);
+    private static final Duration PASS_INTERVAL = Duration.ofSeconds(10);
 
     private final EventStore store;
     private final Device device;
@@ -62,52 +63,56 @@ public final class Archiver implements AutoCloseable {
     private final StallDetector stalls;
 
     private final PeriodicTask task =
-            new PeriodicTask("sierra-archive", PAUSE, this::moveWhatIsDue);
+            new PeriodicTask("sierra-archive", PASS_INTERVAL, this::moveWhatIsDue);
 
-    /** Ends of the segments that have not moved: the header that tells may be in the archive. */
-    private final Map<SegmentId, End> ends = new HashMap<>();
+    /**
+     * Caches the ends of local segments, which are recorded in the next segment's header, possibly
+     * in cold storage.
+     */
+    private final Map<SegmentId, SegmentEnd> ends = new HashMap<>();
 
-    /** First damage of each segment that stays for it. */
-    private final Map<SegmentId, String> damages = new LinkedHashMap<>();
+    /** The first corruption found in each segment that therefore stays local. */
+    private final Map<SegmentId, String> corruptions = new LinkedHashMap<>();
 
-    private boolean wasAway;
+    private boolean wasUnavailable;
 
-    /** Whether the last pass has left due segments to the next one. */
+    /** True if the last pass left due segments for the next pass. */
     private boolean hasBacklog;
 
-    /** Counts the passes that have found an archived file readable, to rotate the buckets. */
+    /** Counts successful probes of cold storage; used to rotate through the buckets. */
     private int probes;
 
     @Published private volatile ArchiveStatus status;
 
     /**
-     * End of a segment.
+     * The end of a sealed segment.
      *
-     * @param millis when the next one began
-     * @param fileOffset behind its last frame
+     * @param millis when the next segment was created
+     * @param fileOffset the offset after the last frame
      */
-    private record End(long millis, long fileOffset) {}
+    private record SegmentEnd(long millis, long fileOffset) {}
 
-    private record Due(BucketStore bucket, SegmentId segment, End end, long lengthBytes) {}
+    private record DueSegment(
+            BucketStore bucket, SegmentId segment, SegmentEnd end, long lengthBytes) {}
 
     private interface ArchiveCall {
         void run() throws IOException;
     }
 
     /**
-     * An archiver with a grace period of one minute. It does nothing until {@link #start} or {@link
+     * Creates an archiver with a grace period of one minute, idle until {@link #start} or {@link
      * #moveWhatIsDue}.
      *
-     * @param device of the store
+     * @param device the store's device
      */
     public Archiver(EventStore store, Device device, ArchiveOptions options, InstantSource clock) {
         this(store, device, options, clock, ArchiveTiming.DEFAULT);
     }
 
     /**
-     * An archiver with the given grace period.
+     * Creates an archiver with the given grace period.
      *
-     * @param grace time for which a local file is kept after its copy has been verified
+     * @param grace how long a local file is kept after its copy has been verified
      */
     public Archiver(
             EventStore store,
@@ -118,7 +123,7 @@ public final class Archiver implements AutoCloseable {
         this(store, device, options, clock, new ArchiveTiming(grace, System::nanoTime));
     }
 
-    /** An archiver with the given grace period and monotonic clock. */
+    /** Creates an archiver with the given grace period and monotonic clock. */
     public Archiver(
             EventStore store,
             Device device,
@@ -136,12 +141,15 @@ public final class Archiver implements AutoCloseable {
                         Objects.requireNonNullElse(options.directory(), ""), 0, 0, 0, 0, 0, "");
     }
 
-    /** Starts the thread. To be called once. */
+    /** Starts the background thread. Call at most once. */
     public void start() {
         task.start();
     }
 
-    /** The status at the last pass, or failing if the archive hangs. Any thread; never blocks. */
+    /**
+     * Returns the status of the last pass, or a failing status if cold storage hangs. Thread-safe;
+     * never blocks.
+     */
     public ArchiveStatus status() {
         boolean isStalled =
                 stalls.isStalled()
@@ -155,8 +163,8 @@ public final class Archiver implements AutoCloseable {
     }
 
     /**
-     * Copies segments until none is due or something fails, which {@link #status} tells, and links
-     * the copies whose grace period is over. For one thread.
+     * Copies segments until none is due or an error occurs, which {@link #status} reports. Replaces
+     * local files by links once their grace period is over. Not thread-safe.
      */
     public void moveWhatIsDue() {
         do {
@@ -171,10 +179,10 @@ public final class Archiver implements AutoCloseable {
         try {
             moveAll(openBuckets());
             problem =
-                    damages.isEmpty()
+                    corruptions.isEmpty()
                             ? ""
                             : "a corrupt segment cannot be moved to cold storage: "
-                                    + damages.values().iterator().next();
+                                    + corruptions.values().iterator().next();
         } catch (IOException | RuntimeException e) {
             problem =
                     e.getClass() == IOException.class || e instanceof UnreachableException
@@ -200,50 +208,55 @@ public final class Archiver implements AutoCloseable {
     }
 
     private void moveAll(List<BucketStore> buckets) throws IOException {
-        boolean isOn = options.directory() != null;
+        boolean isEnabled = options.directory() != null;
         for (BucketStore bucket : buckets) {
-            bucket.archive().configure(isOn ? this::openArchive : null, timing);
+            bucket.archive().configure(isEnabled ? this::openArchive : null, timing);
         }
-        count(buckets);
-        if (isOn) {
+        updateCounts(buckets);
+        if (isEnabled) {
             watch(() -> requireArchive(buckets));
         }
-        List<Due> due = new ArrayList<>();
+        List<DueSegment> due = new ArrayList<>();
         for (BucketStore bucket : buckets) {
             bucket.archive().settle(task::isStopped);
-            if (isOn) {
+            if (isEnabled) {
                 addDue(bucket, due);
             }
         }
         if (archivedSegments(buckets) != status.archivedSegments()) {
-            count(buckets);
+            updateCounts(buckets);
         }
-        due.sort(Comparator.comparingLong(one -> one.end.millis));
+        due.sort(Comparator.comparingLong(segment -> segment.end.millis));
         status = status.withDue(due.size());
         moveSome(due);
-        // The checks come last: a store that fails them must not fill its disk.
+        // Check last, so that a store that fails these checks still frees its disk space.
         for (BucketStore bucket : buckets) {
             watch(bucket.archive()::requireOwner);
         }
         probeNext(buckets);
     }
 
-    /** Ends the pass after {@link #PAUSE}, so that a long backlog does not delay the links. */
-    private void moveSome(List<Due> due) throws IOException {
+    /**
+     * Moves due segments for at most {@link #PASS_INTERVAL}, so that a backlog does not delay
+     * linking.
+     */
+    private void moveSome(List<DueSegment> due) throws IOException {
         long startNanos = timing.nowNanos();
-        for (Due next : due) {
+        for (DueSegment next : due) {
             if (next.bucket.archive().isPending(next.segment.segmentNumber())) {
                 continue;
             }
             move(next);
-            if (timing.hasPassed(PAUSE, startNanos)) {
+            if (timing.hasPassed(PASS_INTERVAL, startNanos)) {
                 hasBacklog = true;
                 return;
             }
         }
     }
 
-    /** Reads from one archived file: the marker does not prove that the files are there. */
+    /**
+     * Reads from one file in cold storage, because the marker does not prove that the files exist.
+     */
     private void probeNext(List<BucketStore> buckets) throws IOException {
         List<BucketStore> linked =
                 buckets.stream().filter(bucket -> bucket.archive().segments() > 0).toList();
@@ -277,20 +290,20 @@ public final class Archiver implements AutoCloseable {
     }
 
     private void requireArchive(List<BucketStore> buckets) throws IOException {
-        boolean isBack = wasAway;
-        wasAway = true;
+        boolean hasRecovered = wasUnavailable;
+        wasUnavailable = true;
         var _ = openArchive();
-        wasAway = false;
-        if (isBack) {
+        wasUnavailable = false;
+        if (hasRecovered) {
             buckets.forEach(bucket -> bucket.archive().forgetFiles());
         }
     }
 
-    /** Notes how much is where, without a look at the archive. */
-    private void count(List<BucketStore> buckets) throws IOException {
+    /** Updates the segment counts and sizes in the status, without accessing cold storage. */
+    private void updateCounts(List<BucketStore> buckets) throws IOException {
         int archived = archivedSegments(buckets);
         if (archived == 0 && !status.isUsed()) {
-            return; // most stores
+            return; // cold storage is not in use
         }
         long archivedBytes = 0;
         int local = 0;
@@ -320,11 +333,11 @@ public final class Archiver implements AutoCloseable {
         try (DeviceFile file = device.openForReading(segment.dataFile())) {
             return file.stored().size();
         } catch (NoSuchFileException _) {
-            return 0; // its partitions say so
+            return 0; // the affected partitions report the missing file
         }
     }
 
-    private void addDue(BucketStore bucket, List<Due> due) throws IOException {
+    private void addDue(BucketStore bucket, List<DueSegment> due) throws IOException {
         Set<Integer> withUsers =
                 bucket.segmentsOf(
                         OwnStreams.USERS,
@@ -341,28 +354,28 @@ public final class Archiver implements AutoCloseable {
                 ends.remove(segment);
                 continue;
             }
-            if (withUsers.contains(number) || damages.containsKey(segment)) {
+            if (withUsers.contains(number) || corruptions.containsKey(segment)) {
                 continue;
             }
             try {
-                End end = endOf(segment);
+                SegmentEnd end = endOf(segment);
                 if (end.millis <= latestMillis) {
-                    due.add(new Due(bucket, segment, end, lengthOf(segment)));
+                    due.add(new DueSegment(bucket, segment, end, lengthOf(segment)));
                 }
             } catch (CorruptSegmentException | NoSuchFileException e) {
-                damages.put(segment, String.valueOf(e.getMessage()));
+                corruptions.put(segment, String.valueOf(e.getMessage()));
             }
         }
     }
 
-    private End endOf(SegmentId segment) throws IOException {
-        End end = ends.get(segment);
+    private SegmentEnd endOf(SegmentId segment) throws IOException {
+        SegmentEnd end = ends.get(segment);
         if (end == null) {
-            stalls.begin(); // the next segment may be archived
+            stalls.begin(); // the next segment may be in cold storage
             try (DeviceFile file = device.openForReading(segment.next().dataFile())) {
                 SegmentHeader next = SegmentHeader.read(file, segment.next());
                 end =
-                        new End(
+                        new SegmentEnd(
                                 TimeUnit.NANOSECONDS.toMillis(next.createdAtNanos()),
                                 next.previousDataEnd());
             } finally {
@@ -373,11 +386,11 @@ public final class Archiver implements AutoCloseable {
         return end;
     }
 
-    private void move(Due due) throws IOException {
+    private void move(DueSegment due) throws IOException {
         if (task.isStopped()) {
             return;
         }
-        watch(() -> requireRoom(openArchive(), due.lengthBytes));
+        watch(() -> requireDiskSpace(openArchive(), due.lengthBytes));
         String path = due.segment.dataFile();
         List<String> found =
                 device.exists(path)
@@ -389,7 +402,7 @@ public final class Archiver implements AutoCloseable {
                                 due.end.fileOffset)
                         : List.of(device.describe(path) + " is missing");
         if (!found.isEmpty()) {
-            damages.put(due.segment, found.getFirst());
+            corruptions.put(due.segment, found.getFirst());
             status = status.withDue(status.dueSegments() - 1);
             return;
         }
@@ -399,12 +412,12 @@ public final class Archiver implements AutoCloseable {
         }
     }
 
-    private static void requireRoom(Device archive, long lengthBytes) throws IOException {
+    private static void requireDiskSpace(Device archive, long lengthBytes) throws IOException {
         long usable;
         try {
             usable = archive.usableBytes();
         } catch (IOException _) {
-            return; // not every mount tells; a write will
+            return; // not every mount reports free space; a write will fail instead
         }
         if (usable < lengthBytes) {
             throw new IOException(
@@ -413,7 +426,7 @@ public final class Archiver implements AutoCloseable {
         }
     }
 
-    /** Gives up the move that is under way. To be called before the store is closed. */
+    /** Aborts the move in progress and stops the thread. Call before closing the store. */
     @Override
     public void close() {
         if (!task.stop()) {

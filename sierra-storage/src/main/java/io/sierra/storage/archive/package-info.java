@@ -1,4 +1,7 @@
-/** Decides in the background which segments move to an archive, and tells how much is where. */
+/**
+ * Moves old segments to cold storage in the background. Start at {@link
+ * io.sierra.storage.archive.Archiver}.
+ */
 @NullMarked
 package io.sierra.storage.archive;
 

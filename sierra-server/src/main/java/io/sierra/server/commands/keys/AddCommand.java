@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code XADD <stream_id> [NOMKSTREAM] [IDMP <producer> <id>] [MAXLEN|MINID [=|~] <threshold>
- * [LIMIT <n>]] <id> <field> <value> …}: appends an entry, which is an event.
+ * [LIMIT <n>]] <id> <field> <value> …}: appends an entry, stored as an event.
  */
 public final class AddCommand implements ServerCommand {
-    private static final String TAKEN =
+    private static final String ID_TOO_SMALL =
             "ERR The ID specified in XADD is equal or smaller than the target stream top item";
 
     @Override
     public Request parse(Words words, Client client) {
         words.requireCount();
-        AddWords add = new AddWords(words);
+        AddArguments add = new AddArguments(words);
         NewEvent event = add.takeEvent();
         if (words.options().strictVersioning() && add.id().version() == NewEntryId.ANY) {
             throw Words.invalidArgument(
@@ -41,10 +41,10 @@ public final class AddCommand implements ServerCommand {
         }
         return new Request.Append(
                 new Command.Append(add.key(), event),
-                new Reply(event, add.id(), add.mayBeginStream(), add.trimWish(), client));
+                new Reply(event, add.id(), add.mayCreateStream(), add.trimArguments(), client));
     }
 
-    /** Hides what goes to the users' stream, whose events may contain passwords. */
+    /** Redacts the arguments of an XADD to {@code $users}, which may contain passwords. */
     @Override
     public int shownElements(Arguments request) {
         return request.count() > 1 && Access.isStreamOfUsers(request.bytes(1))
@@ -52,26 +52,29 @@ public final class AddCommand implements ServerCommand {
                 : request.count();
     }
 
-    /** The id of the entry, or what Redis says if it cannot have the one that was asked for. */
+    /** Replies with the entry's id, or with Redis's error if the requested id is not available. */
     private record Reply(
             NewEvent event,
             NewEntryId id,
-            boolean mayBeginStream,
-            @Nullable TrimWish trimWish,
+            boolean mayCreateStream,
+            @Nullable TrimArguments trimArguments,
             Client client)
             implements AppendReply {
         @Override
         public void write(Command.Write command, Appended appended, int leader, RespWriter out) {
             AppendedEvent stored = appended.events().getFirst();
             out.bulk(new EntryId(stored.timestampMillis(), stored.streamVersion()).toString());
-            if (trimWish != null
-                    && !asks(trimWish, command.partitionKey(), stored.streamVersion())) {
+            if (trimArguments != null
+                    && !tryRequestTrim(
+                            trimArguments, command.partitionKey(), stored.streamVersion())) {
                 client.commands().info().untrimmed().add(event.streamId());
             }
         }
 
-        /** Asks for a trim of the entries up to this version; false if no rule allows it. */
-        private boolean asks(TrimWish wish, PartitionKey key, long version) {
+        /**
+         * Requests a trim of the stream as of this version; returns false if no policy allows it.
+         */
+        private boolean tryRequestTrim(TrimArguments trim, PartitionKey key, long version) {
             StreamId streamId = event.streamId();
             Node node = client.node();
             return client.commands()
@@ -79,15 +82,19 @@ public final class AddCommand implements ServerCommand {
                     .requestTrim(
                             streamId,
                             key,
-                            () -> firstToKeep(wish, node, streamId, key, version + 1));
+                            () -> firstToKeep(trim, node, streamId, key, version + 1));
         }
 
         private static long firstToKeep(
-                TrimWish wish, Node node, StreamId streamId, PartitionKey key, long nextVersion)
+                TrimArguments trim,
+                Node node,
+                StreamId streamId,
+                PartitionKey key,
+                long nextVersion)
                 throws IOException {
-            EntryId minId = wish.minId();
+            EntryId minId = trim.minId();
             if (minId == null) {
-                return nextVersion - wish.maxLength();
+                return nextVersion - trim.maxLength();
             }
             long watermark = node.reader().watermark(node.partitioning().partitionOf(key));
             return Math.min(
@@ -98,7 +105,7 @@ public final class AddCommand implements ServerCommand {
         @Override
         public @Nullable String errorText(Failure failure) {
             if (failure.equals(OrderedTime.TOO_EARLY)) {
-                return TAKEN;
+                return ID_TOO_SMALL;
             }
             CurrentVersion actual = unexpectedVersionIn(failure);
             if (actual == null) {
@@ -109,17 +116,20 @@ public final class AddCommand implements ServerCommand {
             }
             long next = actual.isEmpty() ? 0 : actual.streamVersion() + 1;
             return id.version() < next
-                    ? TAKEN
+                    ? ID_TOO_SMALL
                     : "ERR entry ids must be consecutive: the next id is *-" + next;
         }
 
         @Override
         public boolean isNil(Failure failure) {
             CurrentVersion actual = unexpectedVersionIn(failure);
-            return !mayBeginStream && actual != null && actual.isEmpty();
+            return !mayCreateStream && actual != null && actual.isEmpty();
         }
 
-        /** Version that has refused this entry; null for other failures, as of a transaction. */
+        /**
+         * Returns the stream's actual version if this entry caused a version conflict; null for any
+         * other failure, such as another event's conflict in the same transaction.
+         */
         private @Nullable CurrentVersion unexpectedVersionIn(Failure failure) {
             return failure
                                     instanceof

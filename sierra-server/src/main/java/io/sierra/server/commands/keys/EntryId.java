@@ -9,23 +9,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code <milliseconds>-<version>}: the id of an entry, or what a client gives as one. Ordered as
- * in Redis. {@link EntryPosition} tells what it means in a stream.
+ * A Redis stream entry id, {@code <milliseconds>-<version>}, ordered as in Redis. {@link
+ * EntryPosition} maps an id to a position in a stream.
  */
 public record EntryId(long millis, long version) implements Comparable<EntryId> {
-    /** {@code 0-0}, which is before every entry. */
+    /** {@code 0-0}, which sorts before every entry. */
     public static final EntryId MIN = new EntryId(0, 0);
 
-    /** An id behind every entry. */
+    /** An id that sorts after every entry. */
     public static final EntryId MAX = new EntryId(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    /** The id of an event. */
+    /** Returns the entry id of an event. */
     public static EntryId of(EventView event) {
         return new EntryId(
                 TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()), event.streamVersion());
     }
 
-    /** Takes a mandatory id; milliseconds alone mean version 0. */
+    /** Parses the next argument as an id. Milliseconds alone imply version 0. */
     public static EntryId take(Words words) {
         byte[] word = words.peekWord();
         EntryId id = word == null ? null : parse(word, /* missingVersion= */ 0);
@@ -37,9 +37,9 @@ public record EntryId(long millis, long version) implements Comparable<EntryId> 
     }
 
     /**
-     * The id in a text, with numbers cut to 2^63 - 1; null if it is none.
+     * Parses an id, clamping its numbers to 2^63 - 1; returns null if the text is malformed.
      *
-     * @param missingVersion for milliseconds alone
+     * @param missingVersion the version to use if the text has only milliseconds
      */
     public static @Nullable EntryId parse(byte[] text, long missingVersion) {
         int dash = 0;
@@ -51,7 +51,7 @@ public record EntryId(long millis, long version) implements Comparable<EntryId> 
         return millis < 0 || version < 0 ? null : new EntryId(millis, version);
     }
 
-    /** Redis's refusal of a word that is no id. */
+    /** Returns Redis's error for a malformed id. */
     public static RefusedException invalid() {
         return new RefusedException("ERR Invalid stream ID specified as stream command argument");
     }

@@ -13,19 +13,19 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the version that an id means in a stream. May wait for the disk.
+ * Maps Redis entry ids to versions of a stream. May block on disk I/O.
  *
  * <pre>
- * id                       its place
- * 0-0                      before everything
- * that of an entry         that entry
- * one more than such an id right behind that entry: clients count on like that
- * that of a trimmed entry  that entry, if its time is not after the latest trimmed time
- * any other                before the first entry with a greater id: a checkpoint from elsewhere
+ * id                       position
+ * 0-0                      before all entries
+ * an entry's id            that entry
+ * an entry's id plus one   directly after that entry, because clients increment ids to page
+ * a trimmed entry's id     that entry, if its time is not after the latest trimmed time
+ * any other id             before the first greater id, as for a checkpoint from another system
  * </pre>
  */
 public final class EntryPosition {
-    /** Result if the place of an id is not in the stream yet. */
+    /** Returned if an id lies beyond the current end of the stream. */
     public static final long AHEAD = -1;
 
     private final EventReader reader;
@@ -34,7 +34,7 @@ public final class EntryPosition {
     private final long watermark;
     private final boolean isInRead;
 
-    /** Positions in a stream up to the watermark of its partition, for a thread that may wait. */
+    /** Creates a resolver that reads up to {@code watermark}, for a thread that may block. */
     public EntryPosition(EventReader reader, StreamId streamId, PartitionKey key, long watermark) {
         this(reader, streamId, key, watermark, /* isInRead= */ false);
     }
@@ -52,18 +52,22 @@ public final class EntryPosition {
         this.isInRead = isInRead;
     }
 
-    /** The same within a read, which a long search moves to a thread of its own. */
+    /**
+     * Creates a resolver for a reader thread. A long search moves the read to a dedicated thread.
+     */
     public static EntryPosition inRead(
             ReadContext context, StreamId streamId, PartitionKey key, long watermark) {
         return new EntryPosition(context.reader(), streamId, key, watermark, /* isInRead= */ true);
     }
 
-    /** Whether an entry has this id: both halves have to fit. An erased one counts. */
+    /**
+     * Returns true if an entry, even an erased one, has both the time and the version of this id.
+     */
     public boolean has(EntryId id) throws IOException {
         return id.equals(idOf(id.version()));
     }
 
-    /** Id of the entry with a version; null if there is none. */
+    /** Returns the id of the entry at a version, or null if there is no such entry. */
     public @Nullable EntryId idOf(long version) throws IOException {
         @Nullable EntryId[] found = {null};
         var _ =
@@ -81,7 +85,7 @@ public final class EntryPosition {
     }
 
     /**
-     * Id of the last entry, also after a trim has removed it; {@link EntryId#MIN} if it is unknown.
+     * Returns the last entry's id, even if it was trimmed, or {@link EntryId#MIN} if unknown.
      *
      * @param lastVersion -1 if the stream has never had an entry
      */
@@ -94,12 +98,12 @@ public final class EntryPosition {
         return millis == TrimDetails.UNKNOWN ? EntryId.MIN : new EntryId(millis, lastVersion);
     }
 
-    /** First version behind an id; the stream's next one if no entry is behind it. */
+    /** Returns the first version after an id, or the stream's next version if no entry follows. */
     public long after(EntryId id) throws IOException {
         return orEnd(findAfter(id));
     }
 
-    /** As {@link #after}, but an entry with this id is included. */
+    /** Like {@link #after}, but includes an entry with exactly this id. */
     public long from(EntryId id) throws IOException {
         if (id.equals(EntryId.MIN)) {
             return 0;
@@ -107,16 +111,18 @@ public final class EntryPosition {
         return has(id) || isTrimmed(id) ? id.version() : after(id);
     }
 
-    /** As {@link #after}, but {@link #AHEAD} if entries to come may still be before the id. */
+    /**
+     * Like {@link #after}, but returns {@link #AHEAD} if future entries may still precede the id.
+     */
     public long findAfter(EntryId id) throws IOException {
-        long known = behindEntry(id);
+        long known = afterKnownEntry(id);
         return known != AHEAD ? known : firstGreater(id, /* firstVersion= */ 0);
     }
 
-    /** First version from {@code firstVersion} on whose id is greater, or {@link #AHEAD}. */
+    /** Returns the first version from {@code firstVersion} with a greater id, or {@link #AHEAD}. */
     public long firstGreater(EntryId id, long firstVersion) throws IOException {
         Search search = new Search(id, firstVersion);
-        for (int parts = 1; !goOn(search); parts++) {
+        for (int parts = 1; !advance(search); parts++) {
             if (isInRead) {
                 ReadContext.requirePatience(parts);
             }
@@ -124,8 +130,8 @@ public final class EntryPosition {
         return search.found();
     }
 
-    /** As {@link #findAfter}, but {@link #AHEAD} also if the id needs a {@link Search}. */
-    long behindEntry(EntryId id) throws IOException {
+    /** Like {@link #findAfter}, but also returns {@link #AHEAD} if a {@link Search} is needed. */
+    long afterKnownEntry(EntryId id) throws IOException {
         if (id.equals(EntryId.MIN)) {
             return 0;
         }
@@ -136,19 +142,19 @@ public final class EntryPosition {
         return id.version() > 0 && (has(previous) || isTrimmed(previous)) ? id.version() : AHEAD;
     }
 
-    /** Whether an id can be that of a trimmed entry, whose own time is no longer known. */
+    /** Returns true if the id could belong to a trimmed entry, whose exact time is lost. */
     private boolean isTrimmed(EntryId id) throws IOException {
         if (idOf(id.version()) != null
                 || id.version() > reader.streamVersion(streamId, key, watermark)) {
             return false;
         }
         long latest = reader.trimHistory(streamId, key, watermark).latestMillis();
-        // Tombstones of 0.2.0 record no time. An id that is only a time has version 0.
+        // Release 0.2.0 wrote tombstones without a time. An id that is only a time has version 0.
         return latest == TrimDetails.UNKNOWN ? id.version() > 0 : id.millis() <= latest;
     }
 
-    /** Does a short part of a search; returns whether it has ended. */
-    boolean goOn(Search search) throws IOException {
+    /** Runs one bounded step of a search; returns true if the search has finished. */
+    boolean advance(Search search) throws IOException {
         EventSelection notEarlier = new EventSelection(search.id.millis(), Long.MAX_VALUE);
         ScanRange rest =
                 new ScanRange(search.next, Long.MAX_VALUE, /* isBackwards= */ false, notEarlier);
@@ -156,7 +162,10 @@ public final class EntryPosition {
         return search.found != AHEAD || search.next == ScanRange.NO_MORE;
     }
 
-    /** Search for the first entry with a greater id. Times may descend, so it cannot bisect. */
+    /**
+     * A linear search for the first entry with a greater id. Timestamps are not monotonic, so a
+     * binary search is impossible.
+     */
     static final class Search implements EventVisitor {
         private final EntryId id;
         private long next;
@@ -175,7 +184,7 @@ public final class EntryPosition {
             return found == AHEAD;
         }
 
-        /** Version of that entry, or {@link #AHEAD}. */
+        /** Returns the version of the entry found, or {@link #AHEAD}. */
         long found() {
             return found;
         }

@@ -2,7 +2,9 @@ package io.sierra.server.commands.keys;
 
 import io.sierra.server.commands.ServerCommand;
 
-/** Command of Redis that looks at keys, which are streams, or at the entries of a stream. */
+/**
+ * Base class of the Redis commands on keys (streams) and entries that transactions do not allow.
+ */
 abstract class KeyCommand implements ServerCommand {
     @Override
     public final String insteadInTransaction() {

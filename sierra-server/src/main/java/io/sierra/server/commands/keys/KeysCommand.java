@@ -13,9 +13,8 @@ import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 
-/** {@code KEYS <pattern>}: all streams whose id matches. */
+/** {@code KEYS <pattern>}: lists all streams whose id matches a glob pattern. */
 public final class KeysCommand extends KeyCommand {
-    /** Most streams in a reply. */
     private static final int MAX_KEYS = 100_000;
 
     @Override
@@ -28,7 +27,7 @@ public final class KeysCommand extends KeyCommand {
     private record FindKeys(GlobPattern pattern) implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
-            MatchingKeys found = new MatchingKeys(pattern);
+            KeyCollector found = new KeyCollector(pattern);
             StreamRange rest = new StreamRange(pattern.literalStart(), new byte[] {});
             boolean hasMore = true;
             for (int parts = 0; hasMore; parts++) {

@@ -5,7 +5,7 @@ import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 
-/** {@code XLEN <stream_id>}: how many events a stream has. */
+/** {@code XLEN <stream_id>}: returns the number of events in a stream. */
 public final class LengthCommand extends KeyCommand {
     @Override
     public Request parse(Words words, Client client) {

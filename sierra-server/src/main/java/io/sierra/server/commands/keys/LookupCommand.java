@@ -22,37 +22,37 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * {@code EXISTS}, {@code TYPE}, {@code TTL} and {@code GET}, with which tools and libraries of
- * Redis look at keys. A stream is a key, whatever its partition key.
+ * {@code EXISTS}, {@code TYPE}, {@code TTL} and {@code GET}, which Redis tools and libraries use to
+ * inspect keys. Each stream is a key, whatever its partition key.
  */
 public final class LookupCommand implements ServerCommand {
     private static final String WRONG_TYPE =
             "WRONGTYPE Operation against a key holding the wrong kind of value: it is a stream of"
                     + " events, see ESCAN";
 
-    /** Redis's answers to TTL in place of a time. */
+    /** Redis's special TTL replies, for a missing key and for a key without expiry. */
     private static final int NO_KEY = -2;
 
-    private static final int NO_END = -1;
+    private static final int NO_EXPIRY = -1;
 
-    /** Keys that are looked up before a long read leaves its thread to others. */
-    private static final int PART = 10;
+    /** Keys per step. A read of many steps moves to a dedicated thread. */
+    private static final int KEYS_PER_STEP = 10;
 
     /**
-     * Parses a request. Libraries send a GET when they connect; it never has a value to give, so it
-     * does not fail because a partition is out of service, which may hide a stream.
+     * Parses a request. Libraries send GET when they connect. GET never returns a value, so it
+     * replies nil instead of failing when an offline partition might hide a stream.
      */
     @Override
     public Request parse(Words words, Client client) {
         words.requireCount();
         String command = words.command();
         List<StreamId> streams = streamsIn(words.request());
-        return streams.isEmpty() || (command.equals("get") && isOutOfService(client.node()))
+        return streams.isEmpty() || (command.equals("get") && hasOfflinePartition(client.node()))
                 ? new Request.Now(() -> write(command, /* found= */ 0, client.reply()))
                 : new KeyLookup(command, streams);
     }
 
-    /** The streams among the keys. A key that cannot be the id of a stream does not exist. */
+    /** Returns the keys that are valid stream ids. Any other key does not exist. */
     private static List<StreamId> streamsIn(Arguments request) {
         List<StreamId> streams = new ArrayList<>();
         for (int i = 1; i < request.count(); i++) {
@@ -64,7 +64,7 @@ public final class LookupCommand implements ServerCommand {
         return streams;
     }
 
-    private static boolean isOutOfService(Node node) {
+    private static boolean hasOfflinePartition(Node node) {
         return IntStream.range(0, node.partitioning().partitionCount())
                 .anyMatch(id -> node.failureOf(id) != null);
     }
@@ -90,13 +90,13 @@ public final class LookupCommand implements ServerCommand {
         public void answer(ReadContext context, RespWriter out) throws IOException {
             int found = 0;
             for (int i = 0; i < streams.size(); i++) {
-                ReadContext.requirePatience(i / PART);
+                ReadContext.requirePatience(i / KEYS_PER_STEP);
                 found += exists(streams.get(i), context) ? 1 : 0;
             }
             write(command, found, out);
         }
 
-        /** Whether there are events, or groups as after {@code MKSTREAM}. */
+        /** Returns true if the stream has events, or consumer groups as after {@code MKSTREAM}. */
         private static boolean exists(StreamId stream, ReadContext context) throws IOException {
             PartitionKey key = context.node().keyRule().keyOf(stream);
             long watermark = context.ends()[context.node().partitioning().partitionOf(key)];
@@ -109,7 +109,7 @@ public final class LookupCommand implements ServerCommand {
         switch (command) {
             case "exists" -> out.integer(found);
             case "type" -> out.simple(found == 0 ? "none" : "stream");
-            case "ttl" -> out.integer(found == 0 ? NO_KEY : NO_END);
+            case "ttl" -> out.integer(found == 0 ? NO_KEY : NO_EXPIRY);
             default -> {
                 if (found > 0) {
                     throw new RefusedException(WRONG_TYPE);

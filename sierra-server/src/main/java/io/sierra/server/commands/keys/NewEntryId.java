@@ -9,11 +9,11 @@ import io.sierra.server.text.UnsignedNumber;
 import java.util.Arrays;
 
 /**
- * The id that a client asks for in XADD. Either half may be {@code *}, and so may the whole; the
- * time 0 means the clock, too.
+ * The entry id that a client requests in XADD. The whole id or either half may be {@code *}. A time
+ * of 0 also means the current time.
  *
  * @param time an {@link OrderedTime}
- * @param version that the entry has to get, or {@link #ANY}
+ * @param version the version that the entry must get, or {@link #ANY}
  */
 record NewEntryId(long time, long version) {
     static final long ANY = -1;
@@ -21,10 +21,10 @@ record NewEntryId(long time, long version) {
     private static final NewEntryId NEXT = new NewEntryId(OrderedTime.NOW, ANY);
     private static final ExpectedVersion NO_EXPECTATION = ExpectedVersion.any();
 
-    /** Expectation that no stream meets: version 2^64 - 1. */
+    /** An expected version that no stream has: 2^64 - 1. */
     private static final ExpectedVersion NEVER = ExpectedVersion.at(-1);
 
-    /** Takes a mandatory id. */
+    /** Parses the next argument as an id. */
     static NewEntryId take(Words words) {
         if (words.takeKeyword("*")) {
             return NEXT;
@@ -58,13 +58,13 @@ record NewEntryId(long time, long version) {
         return UnsignedNumber.parseCut(digits);
     }
 
-    /** What has to hold for the stream before the entry. */
-    ExpectedVersion expectation(boolean mayBeginStream) {
+    /** Returns the expected version of the stream before this entry is appended. */
+    ExpectedVersion expectation(boolean mayCreateStream) {
         if (version == ANY) {
-            return mayBeginStream ? NO_EXPECTATION : ExpectedVersion.exists();
+            return mayCreateStream ? NO_EXPECTATION : ExpectedVersion.exists();
         }
         if (version == 0) {
-            return mayBeginStream ? ExpectedVersion.empty() : NEVER;
+            return mayCreateStream ? ExpectedVersion.empty() : NEVER;
         }
         return ExpectedVersion.at(version - 1);
     }

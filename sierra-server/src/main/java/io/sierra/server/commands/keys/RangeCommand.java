@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code XRANGE <stream_id> <start> <end> [COUNT <n>]}, or backwards {@code XREVRANGE <stream_id>
- * <end> <start> [COUNT <n>]}: the events of a stream as entries.
+ * {@code XRANGE <stream_id> <start> <end> [COUNT <n>]} and, in reverse, {@code XREVRANGE
+ * <stream_id> <end> <start> [COUNT <n>]}: returns a stream's events as Redis entries.
  */
 public final class RangeCommand extends KeyCommand {
     @Override
@@ -43,11 +43,11 @@ public final class RangeCommand extends KeyCommand {
                     long start =
                             first.version() == Bound.NONE
                                     ? 0
-                                    : first.place(positions, /* isAfter= */ first.isExclusive());
+                                    : first.resolve(positions, /* isAfter= */ first.isExclusive());
                     long end =
                             last.version() == Bound.NONE
                                     ? Long.MAX_VALUE
-                                    : last.place(positions, /* isAfter= */ !last.isExclusive());
+                                    : last.resolve(positions, /* isAfter= */ !last.isExclusive());
                     ScanRange range =
                             start < end
                                     ? new ScanRange(start, end - 1, isBackwards, times)
@@ -67,12 +67,12 @@ public final class RangeCommand extends KeyCommand {
     }
 
     /**
-     * An end of a range of entries. An id with a version is a position in the stream, see {@link
-     * EntryPosition}, except that {@code 0-<n>} always means version n. An id without a version
-     * selects entries by time.
+     * The start or end of a range of entries. An id with a version is a position in the stream (see
+     * {@link EntryPosition}), except that {@code 0-<n>} always means version n. An id without a
+     * version selects entries by time.
      *
-     * @param version {@link #NONE} if there is only a time
-     * @param isExclusive whether the named event or time is not in the range
+     * @param version {@link #NONE} if the id is only a time
+     * @param isExclusive true if the named event or time is outside the range
      */
     private record Bound(long millis, long version, boolean isExclusive) {
         private static final long NONE = -1;
@@ -109,8 +109,8 @@ public final class RangeCommand extends KeyCommand {
             return text.getBytes(StandardCharsets.UTF_8);
         }
 
-        /** Returns the first version from this id on, or after this id. */
-        long place(EntryPosition positions, boolean isAfter) throws IOException {
+        /** Returns the first version at this id, or after this id if {@code isAfter}. */
+        long resolve(EntryPosition positions, boolean isAfter) throws IOException {
             if (millis == 0 || (millis == Long.MAX_VALUE && version == Long.MAX_VALUE)) {
                 return isAfter ? next(version) : version;
             }
@@ -125,7 +125,7 @@ public final class RangeCommand extends KeyCommand {
             return isExclusive ? next(millis) : millis;
         }
 
-        /** End of the time, exclusive. */
+        /** Returns the exclusive end of the time range. */
         long toMillis() {
             if (version != NONE) {
                 return EventSelection.ALL.toMillis();

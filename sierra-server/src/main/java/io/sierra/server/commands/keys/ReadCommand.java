@@ -18,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code XREAD [COUNT <n>] [BLOCK <ms>] STREAMS <stream_id> … <id|$|+> …}: reads the entries behind
- * ids, and waits for the first if there is none.
+ * {@code XREAD [COUNT <n>] [BLOCK <ms>] STREAMS <stream_id> … <id|$|+> …}: reads the entries after
+ * the given ids, and optionally blocks until there are any.
  */
 public final class ReadCommand extends KeyCommand {
     @Override
@@ -86,13 +86,13 @@ public final class ReadCommand extends KeyCommand {
         return streamIds;
     }
 
-    /** Takes an id; null if its place needs no search. */
+    /** Parses an id into the search for its position; returns null if no search is needed. */
     private static @Nullable StartSearch takeSearch(Words words) {
         if (words.takeKeyword("$")) {
             return null;
         }
         if (words.takeKeyword("+")) {
-            return new ReadStarts.AtLast();
+            return new ReadStartSearches.AtLast();
         }
         if (words.isKeyword(">")) {
             throw new RefusedException(
@@ -100,6 +100,6 @@ public final class ReadCommand extends KeyCommand {
                             + " <group> <consumer> option.");
         }
         EntryId id = EntryId.take(words);
-        return id.equals(EntryId.MIN) ? null : new ReadStarts.After(id);
+        return id.equals(EntryId.MIN) ? null : new ReadStartSearches.After(id);
     }
 }

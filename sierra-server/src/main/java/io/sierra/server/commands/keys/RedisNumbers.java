@@ -4,18 +4,18 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.RefusedException;
 import java.nio.charset.StandardCharsets;
 
-/** Signed numbers in Redis's commands, which are refused in its words. */
+/** Parses signed integer arguments of Redis commands, with Redis's error texts. */
 public final class RedisNumbers {
     private static final int MAX_LENGTH_BYTES = 20;
 
     private RedisNumbers() {}
 
-    /** Takes a mandatory number. */
+    /** Parses the next argument as an integer. */
     public static long take(Words words) {
         return take(words, "value");
     }
 
-    /** The same, called {@code name} in the error. */
+    /** Parses the next argument as an integer, which an error calls {@code name}. */
     public static long take(Words words, String name) {
         byte[] word = words.peekWord();
         if (word == null || word.length > MAX_LENGTH_BYTES) {

@@ -20,13 +20,13 @@ import java.util.List;
 /**
  * {@code SCAN <cursor> [MATCH <pattern>] [COUNT <n>] [TYPE <type>]}.
  *
- * <p>The cursor is the position in the log of an event of the last stream that was shown. Events
- * never move, so it is valid for ever and on every node, and nobody has to remember it.
+ * <p>The cursor is the log position of an event in the last stream returned. Events never move, so
+ * a cursor stays valid on every node, and the server keeps no state for it.
  */
 public final class ScanKeysCommand extends KeyCommand {
     private static final long DEFAULT_COUNT = 10;
 
-    /** Fewest streams that are read for a reply: tools ask for 10, again and again. */
+    /** Minimum number of streams scanned per reply, because tools repeatedly ask for only 10. */
     private static final int MIN_SCANNED = 100;
 
     private static final byte[] NOTHING = {};
@@ -53,17 +53,18 @@ public final class ScanKeysCommand extends KeyCommand {
     }
 
     /**
-     * A page of keys.
+     * The read of one page of keys.
      *
-     * @param cursor 0 to begin, else what the last answer said; unsigned
-     * @param count about how many streams are looked at, at least 1
-     * @param ofStreams whether keys of streams are asked for: there are no others
+     * @param cursor 0 to start, else the unsigned cursor of the previous reply
+     * @param count roughly how many streams to scan; at least 1
+     * @param ofStreams true unless TYPE asks for another type than streams, the only type that
+     *     exists
      */
     private record ScanKeys(long cursor, GlobPattern pattern, long count, boolean ofStreams)
             implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
-            MatchingKeys found = new MatchingKeys(pattern);
+            KeyCollector found = new KeyCollector(pattern);
             long next = 0;
             if (ofStreams) {
                 byte[] after = cursor == 0 ? NOTHING : nameAtCursor(context);
@@ -106,21 +107,21 @@ public final class ScanKeysCommand extends KeyCommand {
         }
     }
 
-    /** The cursor of the last of these, or of one before it if all events of the last are lost. */
+    /** Returns the cursor of the last stream in the list that has a readable event. */
     private static long cursorAfter(List<ListedStream> streams, ReadContext context)
             throws IOException {
         EventReader reader = context.reader();
         long[] sequence = {-1};
         for (ListedStream listed : streams.reversed()) {
-            KeyStream stream =
-                    new KeyStream(
+            ResolvedStream stream =
+                    new ResolvedStream(
                             listed.streamId(),
                             listed.partitionKey(),
                             reader.watermark(listed.partitionId()),
                             listed.lastVersion());
             var _ =
-                    stream.look(
-                            KeyStream.NEWEST_FIRST,
+                    stream.visitFirst(
+                            ResolvedStream.NEWEST_FIRST,
                             reader,
                             event -> sequence[0] = event.partitionSequence());
             if (sequence[0] >= 0) {

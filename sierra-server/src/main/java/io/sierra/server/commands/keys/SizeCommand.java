@@ -11,7 +11,7 @@ import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
 
-/** {@code DBSIZE}: how many streams there are. */
+/** {@code DBSIZE}: returns the number of streams. */
 public final class SizeCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {

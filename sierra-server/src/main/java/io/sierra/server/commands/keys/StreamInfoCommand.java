@@ -25,18 +25,18 @@ import java.io.IOException;
  * XINFO CONSUMERS <stream_id> <group>}.
  */
 public final class StreamInfoCommand extends KeyCommand {
-    /** Entries that XINFO STREAM FULL shows without COUNT, as in Redis. */
+    /** The default COUNT of XINFO STREAM FULL, as in Redis. */
     private static final long DEFAULT_ENTRIES = 10;
 
     private static final String NO_ID = "0-0";
 
-    /** Writes what is asked about a stream. */
-    private interface Detail {
-        void write(KeyStream stream, ReadContext context, RespWriter out) throws IOException;
+    /** Writes part of the reply about a stream. */
+    private interface StreamReplyWriter {
+        void write(ResolvedStream stream, ReadContext context, RespWriter out) throws IOException;
     }
 
-    /** Writes what is asked about the groups of a stream, on their thread. */
-    private interface GroupDetail {
+    /** Writes part of the reply about a stream's consumer groups, on the groups' thread. */
+    private interface GroupReplyWriter {
         void write(StoredGroups groups, RespWriter out) throws IOException;
     }
 
@@ -49,7 +49,7 @@ public final class StreamInfoCommand extends KeyCommand {
         }
         StreamId streamId = words.takeStreamId("stream id");
         StreamGroups groups = client.commands().streamGroups();
-        Detail detail =
+        StreamReplyWriter detail =
                 isOfGroups
                         ? ofGroups(groups, GroupInfo::groups, (_, _, out) -> out.arrayHeader(0))
                         : isOfConsumers
@@ -66,8 +66,12 @@ public final class StreamInfoCommand extends KeyCommand {
                 });
     }
 
-    /** A detail of the groups, or {@code otherwise} for a stream that never had one. */
-    private static Detail ofGroups(StreamGroups groups, GroupDetail detail, Detail otherwise) {
+    /**
+     * Returns a writer that uses {@code detail}, or {@code otherwise} if the stream never had a
+     * group.
+     */
+    private static StreamReplyWriter ofGroups(
+            StreamGroups groups, GroupReplyWriter detail, StreamReplyWriter otherwise) {
         return (stream, context, out) -> {
             if (!StreamGroups.hasLog(
                     stream.id(), stream.key(), context.reader(), stream.watermark())) {
@@ -89,7 +93,7 @@ public final class StreamInfoCommand extends KeyCommand {
         };
     }
 
-    private static Detail takeGroup(Words words, StreamGroups groups) {
+    private static StreamReplyWriter takeGroup(Words words, StreamGroups groups) {
         String group = words.takeText("group name");
         return ofGroups(
                 groups,
@@ -99,9 +103,9 @@ public final class StreamInfoCommand extends KeyCommand {
                 });
     }
 
-    private static Detail takeStreamDetail(Words words, StreamGroups groups) {
+    private static StreamReplyWriter takeStreamDetail(Words words, StreamGroups groups) {
         if (!words.takeKeyword("FULL")) {
-            Detail number =
+            StreamReplyWriter number =
                     ofGroups(
                             groups,
                             (stored, out) -> out.integer(stored.all().size()),
@@ -113,7 +117,7 @@ public final class StreamInfoCommand extends KeyCommand {
                         ? words.takeNumber("number after COUNT")
                         : DEFAULT_ENTRIES;
         long count = given == 0 ? Long.MAX_VALUE : given; // as in Redis
-        Detail inFull =
+        StreamReplyWriter inFull =
                 ofGroups(
                         groups,
                         (stored, out) -> GroupInfo.inFull(stored, count, out),
@@ -122,24 +126,25 @@ public final class StreamInfoCommand extends KeyCommand {
             out.mapHeader(9);
             summary(stream, context, out);
             out.bulk("entries");
-            stream.entries(KeyStream.OLDEST_FIRST, count, context, out);
+            stream.entries(ResolvedStream.OLDEST_FIRST, count, context, out);
             out.bulk("groups");
             inFull.write(stream, context, out);
         };
     }
 
-    private static void ends(KeyStream stream, Detail groups, ReadContext context, RespWriter out)
+    private static void ends(
+            ResolvedStream stream, StreamReplyWriter groups, ReadContext context, RespWriter out)
             throws IOException {
         out.mapHeader(10);
         summary(stream, context, out);
         out.bulk("groups");
         groups.write(stream, context, out);
-        entry("first-entry", stream, KeyStream.OLDEST_FIRST, context.reader(), out);
-        entry("last-entry", stream, KeyStream.NEWEST_FIRST, context.reader(), out);
+        entry("first-entry", stream, ResolvedStream.OLDEST_FIRST, context.reader(), out);
+        entry("last-entry", stream, ResolvedStream.NEWEST_FIRST, context.reader(), out);
     }
 
-    /** Writes seven fields. */
-    private static void summary(KeyStream stream, ReadContext context, RespWriter out)
+    /** Writes the seven fields that both forms of XINFO STREAM begin with. */
+    private static void summary(ResolvedStream stream, ReadContext context, RespWriter out)
             throws IOException {
         EventReader reader = context.reader();
         number("length", stream.length(context), out);
@@ -152,16 +157,19 @@ public final class StreamInfoCommand extends KeyCommand {
         number("entries-added", stream.lastVersion() + 1, out);
         String[] first = {NO_ID};
         var _ =
-                stream.look(
-                        KeyStream.OLDEST_FIRST, reader, event -> first[0] = EntryReplies.id(event));
+                stream.visitFirst(
+                        ResolvedStream.OLDEST_FIRST,
+                        reader,
+                        event -> first[0] = EntryReplies.id(event));
         out.bulk("recorded-first-entry-id");
         out.bulk(first[0]);
     }
 
-    /** The id of the last entry, also after a trim has removed that entry. */
-    private static String lastId(KeyStream stream, EventReader reader) throws IOException {
+    /** Returns the id of the last entry, even if a trim has removed that entry. */
+    private static String lastId(ResolvedStream stream, EventReader reader) throws IOException {
         String[] id = {NO_ID};
-        if (!stream.look(KeyStream.NEWEST_FIRST, reader, event -> id[0] = EntryReplies.id(event))) {
+        if (!stream.visitFirst(
+                ResolvedStream.NEWEST_FIRST, reader, event -> id[0] = EntryReplies.id(event))) {
             return new EntryPosition(reader, stream.id(), stream.key(), stream.watermark())
                     .lastId(stream.lastVersion())
                     .toString();
@@ -175,10 +183,10 @@ public final class StreamInfoCommand extends KeyCommand {
     }
 
     private static void entry(
-            String name, KeyStream stream, ScanRange order, EventReader reader, RespWriter out)
+            String name, ResolvedStream stream, ScanRange order, EventReader reader, RespWriter out)
             throws IOException {
         out.bulk(name);
-        if (!stream.look(order, reader, event -> EntryReplies.entry(event, out))) {
+        if (!stream.visitFirst(order, reader, event -> EntryReplies.entry(event, out))) {
             out.nullValue();
         }
     }

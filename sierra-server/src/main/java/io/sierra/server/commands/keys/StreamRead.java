@@ -10,11 +10,11 @@ import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A read of a stream that is named as a key: by its id alone, whatever its partition key. */
-record StreamRead(StreamId streamId, Answer answer) implements Read.Listing {
-    /** Writes the reply; the stream is null if there is none. */
-    interface Answer {
-        void write(@Nullable KeyStream stream, ReadContext context, RespWriter out)
+/** A read of a stream that is addressed as a Redis key: by id only, without a partition key. */
+record StreamRead(StreamId streamId, ReplyWriter answer) implements Read.Listing {
+    /** Writes the reply. {@code stream} is null if the stream does not exist. */
+    interface ReplyWriter {
+        void write(@Nullable ResolvedStream stream, ReadContext context, RespWriter out)
                 throws IOException;
     }
 
@@ -30,6 +30,6 @@ record StreamRead(StreamId streamId, Answer answer) implements Read.Listing {
 
     @Override
     public void answer(ReadContext context, RespWriter out) throws IOException {
-        answer.write(KeyStream.find(streamId, context), context, out);
+        answer.write(ResolvedStream.find(streamId, context), context, out);
     }
 }

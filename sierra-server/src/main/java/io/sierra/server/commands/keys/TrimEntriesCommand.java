@@ -13,25 +13,27 @@ import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 
 /**
- * {@code XTRIM <stream_id> MAXLEN|MINID [=|~] <threshold> [LIMIT <n>]}: takes the oldest entries
- * out of a stream for good, but none that a group of workers has not acknowledged.
+ * {@code XTRIM <stream_id> MAXLEN|MINID [=|~] <threshold> [LIMIT <n>]}: permanently removes the
+ * oldest entries of a stream, except entries that a consumer group has not acknowledged.
  */
 public final class TrimEntriesCommand extends KeyCommand {
-    /** Fewest entries that {@code ~} takes, unless none is to stay: those of a node in Redis. */
+    /**
+     * An approximate trim removes at least this many entries (one Redis node), or the whole stream.
+     */
     private static final long APPROXIMATE_ENTRIES = 100;
 
     @Override
     public Request parse(Words words, Client client) {
         words.requireCount();
         StreamId streamId = words.takeStreamId("stream id");
-        TrimWish.Options options = new TrimWish.Options();
+        TrimArguments.Parser options = new TrimArguments.Parser();
         while (!words.atEnd()) {
             if (!options.take(words)) {
                 throw new RefusedException("ERR syntax error");
             }
         }
-        TrimWish wish = options.wish();
-        if (wish == null) {
+        TrimArguments args = options.build();
+        if (args == null) {
             throw new RefusedException(
                     "ERR syntax error, XTRIM must be called with a trimming strategy");
         }
@@ -45,7 +47,7 @@ public final class TrimEntriesCommand extends KeyCommand {
         Trim.End end =
                 (reader, _, watermark) -> {
                     long needed = groups.unacknowledged(streamId, order.key()).first();
-                    return endOf(wish, needed, order, reader, watermark);
+                    return endOf(args, needed, order, reader, watermark);
                 };
         return order.request(
                 client,
@@ -54,26 +56,26 @@ public final class TrimEntriesCommand extends KeyCommand {
     }
 
     /**
-     * First version that stays.
+     * Returns the first version to keep.
      *
-     * @param needed first one that a group of workers has not acknowledged
+     * @param needed the first version that some consumer group has not acknowledged
      */
     private static long endOf(
-            TrimWish wish, long needed, StreamOrder order, EventReader reader, long watermark)
+            TrimArguments args, long needed, StreamOrder order, EventReader reader, long watermark)
             throws IOException {
         long first = reader.firstVersion(order.streamId(), order.key(), watermark);
         if (first < 0) {
             return 0;
         }
         long next = reader.streamVersion(order.streamId(), order.key(), watermark) + 1;
-        EntryId minId = wish.minId();
-        long wished =
+        EntryId minId = args.minId();
+        long requested =
                 minId == null
-                        ? Math.max(first, next - wish.maxLength())
+                        ? Math.max(first, next - args.maxLength())
                         : new EntryPosition(reader, order.streamId(), order.key(), watermark)
                                 .from(minId);
-        long end = Math.min(wished, needed);
-        boolean isTooFew = wish.isApproximate() && end < next && end - first < APPROXIMATE_ENTRIES;
-        return isTooFew ? 0 : first + Math.min(end - first, wish.limit());
+        long end = Math.min(requested, needed);
+        boolean isTooFew = args.isApproximate() && end < next && end - first < APPROXIMATE_ENTRIES;
+        return isTooFew ? 0 : first + Math.min(end - first, args.limit());
     }
 }

@@ -1,4 +1,7 @@
-/** Commands of Redis by which its tools look at keys and streams. */
+/**
+ * The Redis commands that treat streams as keys and events as entries, such as {@code SCAN}, {@code
+ * XADD} and {@code XRANGE}. Start at {@link io.sierra.server.commands.keys.EntryPosition}.
+ */
 @NullMarked
 package io.sierra.server.commands.keys;
 

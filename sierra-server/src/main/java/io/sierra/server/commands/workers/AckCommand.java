@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code XACK <stream_id> <group> <id> …}. In a transaction its event is stored with the others:
- * both or neither.
+ * {@code XACK <stream_id> <group> <id> …}: acknowledges entries. Inside a transaction, the
+ * acknowledgement is stored atomically with the other events.
  */
 public final class AckCommand extends WorkerCommand {
     @Override
@@ -34,7 +34,7 @@ public final class AckCommand extends WorkerCommand {
         return null;
     }
 
-    /** It queues itself, once the group has told what its event is. */
+    /** The command adds itself to the transaction, once the group has built its event. */
     @Override
     public boolean isNeverQueued() {
         return true;
@@ -54,7 +54,10 @@ public final class AckCommand extends WorkerCommand {
             return new Request.Now(() -> prepare(stream, request, words.request(), client));
         }
         return request(
-                stream, client, CallReply.Kind.PIPELINED, reply -> new AckCall(reply, request));
+                stream,
+                client,
+                GroupCallReply.Kind.PIPELINED,
+                reply -> new AckCall(reply, request));
     }
 
     private static void prepare(
@@ -86,7 +89,7 @@ public final class AckCommand extends WorkerCommand {
                                                                 new StoredAckCall(
                                                                         begin(
                                                                                 client,
-                                                                                CallReply.Kind
+                                                                                GroupCallReply.Kind
                                                                                         .PIPELINED),
                                                                         request,
                                                                         version));
@@ -115,7 +118,7 @@ public final class AckCommand extends WorkerCommand {
     private static final class AckCall extends Call {
         private final GroupRequest.Acknowledge request;
 
-        AckCall(CallReply reply, GroupRequest.Acknowledge request) {
+        AckCall(GroupCallReply reply, GroupRequest.Acknowledge request) {
             super(reply);
             this.request = request;
         }
@@ -143,15 +146,15 @@ public final class AckCommand extends WorkerCommand {
     }
 
     /**
-     * Tells what the event of a transaction has acknowledged. A repeated transaction has stored
-     * nothing, so entries that were made pending again since the first one need a new request.
+     * Replies with the number of entries that a transaction acknowledged. A deduplicated retry
+     * stored nothing, so entries that became pending again since the original need a new request.
      */
     private static final class StoredAckCall implements GroupCall {
-        private final CallReply reply;
+        private final GroupCallReply reply;
         private final GroupRequest.Acknowledge request;
         private final long version;
 
-        StoredAckCall(CallReply reply, GroupRequest.Acknowledge request, long version) {
+        StoredAckCall(GroupCallReply reply, GroupRequest.Acknowledge request, long version) {
             this.reply = reply;
             this.request = request;
             this.version = version;
@@ -160,8 +163,8 @@ public final class AckCommand extends WorkerCommand {
         @Override
         public @Nullable GroupRequest plan(Round round) {
             StreamGroup group = round.groups().group(request.group());
-            boolean isSetBack = group != null && group.epoch() > version;
-            return !isSetBack && isAnyPending(request, round) ? request : null;
+            boolean isRewound = group != null && group.epoch() > version;
+            return !isRewound && isAnyPending(request, round) ? request : null;
         }
 
         @Override

@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code XAUTOCLAIM <stream_id> <group> <consumer> <min-idle-ms> <start> [COUNT <n>] [JUSTID]}:
- * takes over whatever is due.
+ * claims the pending entries that have been idle long enough.
  */
 public final class AutoClaimCommand extends WorkerCommand {
     private static final long DEFAULT_COUNT = 100;
     private static final String BAD_COUNT = "ERR COUNT must be > 0";
 
-    private record Wish(
+    private record AutoClaimArguments(
             String group,
             String consumer,
             long minIdleMillis,
-            Bound start,
+            PendingRangeBound start,
             Limit limit,
             boolean isJustId) {}
 
@@ -41,7 +41,7 @@ public final class AutoClaimCommand extends WorkerCommand {
         String consumer = takeName(words, "consumer");
         long minIdleMillis =
                 Math.max(0, takeNumber(words, "ERR Invalid min-idle-time argument for XAUTOCLAIM"));
-        Bound start = Bound.takeStart(words);
+        PendingRangeBound start = PendingRangeBound.takeStart(words);
         long count = DEFAULT_COUNT;
         boolean isJustId = false;
         while (!words.atEnd()) {
@@ -57,8 +57,8 @@ public final class AutoClaimCommand extends WorkerCommand {
             }
         }
         long pageBytes = isJustId ? Long.MAX_VALUE : client.frontEnd().options().pageBytes();
-        Wish wish =
-                new Wish(
+        AutoClaimArguments args =
+                new AutoClaimArguments(
                         group,
                         consumer,
                         minIdleMillis,
@@ -66,43 +66,46 @@ public final class AutoClaimCommand extends WorkerCommand {
                         Limit.of(count, pageBytes),
                         isJustId);
         return request(
-                stream, client, CallReply.Kind.EXCLUSIVE, reply -> new AutoClaimCall(reply, wish));
+                stream,
+                client,
+                GroupCallReply.Kind.EXCLUSIVE,
+                reply -> new AutoClaimCall(reply, args));
     }
 
     private static final class AutoClaimCall extends Call {
-        private final Wish wish;
+        private final AutoClaimArguments args;
 
-        AutoClaimCall(CallReply reply, Wish wish) {
+        AutoClaimCall(GroupCallReply reply, AutoClaimArguments args) {
             super(reply);
-            this.wish = wish;
+            this.args = args;
         }
 
         @Override
         public @Nullable GroupRequest plan(Round round) throws IOException {
             StoredGroups groups = round.groups();
-            StreamGroup group = groups.group(wish.group());
+            StreamGroup group = groups.group(args.group());
             if (group == null) {
                 return null;
             }
-            long first = wish.start().first(groups.stream(), group.pending());
+            long first = args.start().first(groups.stream(), group.pending());
             boolean changes =
-                    !group.consumers().containsKey(wish.consumer())
+                    !group.consumers().containsKey(args.consumer())
                             || group.pending()
                                     .dueFrom(
                                             first,
                                             round.nowMillis(),
-                                            wish.minIdleMillis(),
+                                            args.minIdleMillis(),
                                             !groups.setsAside())
                                     .iterator()
                                     .hasNext();
             return changes
                     ? new GroupRequest.AutoClaim(
-                            wish.group(),
-                            wish.consumer(),
-                            wish.limit(),
+                            args.group(),
+                            args.consumer(),
+                            args.limit(),
                             first,
-                            wish.minIdleMillis(),
-                            /* isDelivery= */ !wish.isJustId())
+                            args.minIdleMillis(),
+                            /* isDelivery= */ !args.isJustId())
                     : null;
         }
 
@@ -116,25 +119,25 @@ public final class AutoClaimCommand extends WorkerCommand {
 
         @Override
         public void answer(Round round) throws IOException {
-            var _ = existing(round, wish.group());
-            round.groups().onPoll(wish.group(), wish.consumer(), round.nowMillis());
+            var _ = existing(round, args.group());
+            round.groups().onPoll(args.group(), args.consumer(), round.nowMillis());
             send(round, List.of(), /* cursor= */ null);
         }
 
         private void send(Round round, List<Outcome.Delivery> deliveries, @Nullable Entry cursor)
                 throws IOException {
-            DeliveredEntries entries =
-                    new DeliveredEntries(
+            DeliveredEntryWriter entries =
+                    new DeliveredEntryWriter(
                             deliveries,
-                            wish.isJustId()
-                                    ? DeliveredEntries.Form.ID
-                                    : DeliveredEntries.Form.ENTRY);
+                            args.isJustId()
+                                    ? DeliveredEntryWriter.Form.ID
+                                    : DeliveredEntryWriter.Form.ENTRY);
             reply.send(out -> {
                 out.arrayHeader(3);
                 out.bulk(cursor == null ? EntryId.MIN.toString() : cursor.id());
-                entries.write(round.groups(), wish.group(), reply, out);
-                out.arrayHeader(entries.gone().size());
-                entries.gone().forEach(entry -> out.bulk(entry.id()));
+                entries.write(round.groups(), args.group(), reply, out);
+                out.arrayHeader(entries.deleted().size());
+                entries.deleted().forEach(entry -> out.bulk(entry.id()));
             });
         }
     }

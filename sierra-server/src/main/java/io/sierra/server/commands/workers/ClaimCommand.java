@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code XCLAIM <stream_id> <group> <consumer> <min-idle-ms> <id> … [IDLE <ms>] [TIME <ms>]
- * [RETRYCOUNT <n>] [FORCE] [JUSTID] [LASTID <id>]}: takes over pending entries, also those that are
- * set aside.
+ * [RETRYCOUNT <n>] [FORCE] [JUSTID] [LASTID <id>]}: claims pending entries, including parked
+ * entries.
  */
 public final class ClaimCommand extends WorkerCommand {
-    /** The options behind the ids. */
+    /** The XCLAIM options that follow the ids. */
     private static final class Options {
         long idleMillis;
         long timeMillis = GroupRequest.NONE;
@@ -64,14 +64,14 @@ public final class ClaimCommand extends WorkerCommand {
             return takeNumber(words, "ERR Invalid " + option + " option argument for XCLAIM");
         }
 
-        /** Time of the delivery; as in Redis, one that cannot be is the present. */
+        /** Returns the delivery time. As in Redis, a negative or future time is replaced by now. */
         long deliveredMillis(long nowMillis) {
             long millis = timeMillis == GroupRequest.NONE ? nowMillis - idleMillis : timeMillis;
             return millis < 0 || millis > nowMillis ? nowMillis : millis;
         }
     }
 
-    private record Wish(
+    private record ClaimArguments(
             String group,
             String consumer,
             long minIdleMillis,
@@ -94,8 +94,8 @@ public final class ClaimCommand extends WorkerCommand {
         Options options = new Options(words);
         long pageBytes =
                 options.isJustId ? Long.MAX_VALUE : client.frontEnd().options().pageBytes();
-        Wish wish =
-                new Wish(
+        ClaimArguments args =
+                new ClaimArguments(
                         group,
                         consumer,
                         minIdleMillis,
@@ -103,7 +103,7 @@ public final class ClaimCommand extends WorkerCommand {
                         options,
                         Limit.of(Long.MAX_VALUE, pageBytes));
         return request(
-                stream, client, CallReply.Kind.EXCLUSIVE, reply -> new ClaimCall(reply, wish));
+                stream, client, GroupCallReply.Kind.EXCLUSIVE, reply -> new ClaimCall(reply, args));
     }
 
     private static @Nullable EntryId takeId(Words words) {
@@ -116,43 +116,43 @@ public final class ClaimCommand extends WorkerCommand {
     }
 
     private static final class ClaimCall extends Call {
-        private final Wish wish;
+        private final ClaimArguments args;
 
-        ClaimCall(CallReply reply, Wish wish) {
+        ClaimCall(GroupCallReply reply, ClaimArguments args) {
             super(reply);
-            this.wish = wish;
+            this.args = args;
         }
 
         @Override
         public @Nullable GroupRequest plan(Round round) throws IOException {
-            StreamGroup group = round.groups().group(wish.group());
+            StreamGroup group = round.groups().group(args.group());
             if (group == null) {
                 return null;
             }
             StoredStream stream = round.groups().stream();
-            Options options = wish.options();
+            Options options = args.options();
             List<Entry> entries =
-                    options.isForced ? stream.withSizes(wish.entries()) : wish.entries();
+                    options.isForced ? stream.withSizes(args.entries()) : args.entries();
             Position atLeast =
-                    StreamGroupCommand.positionBehind(options.lastId, stream, Position.UNKNOWN);
+                    StreamGroupCommand.positionAfter(options.lastId, stream, Position.UNKNOWN);
             boolean changes =
                     atLeast.next() > group.position().next()
-                            || !group.consumers().containsKey(wish.consumer())
+                            || !group.consumers().containsKey(args.consumer())
                             || entries.stream()
                                     .anyMatch(entry -> {
                                         Pending pending = group.pending().find(entry);
                                         return pending == null
                                                 ? entry.size() > 0
                                                 : pending.isDue(
-                                                        round.nowMillis(), wish.minIdleMillis());
+                                                        round.nowMillis(), args.minIdleMillis());
                                     });
             return changes
                     ? new Claim(
-                            wish.group(),
-                            wish.consumer(),
-                            wish.limit(),
+                            args.group(),
+                            args.consumer(),
+                            args.limit(),
                             entries,
-                            wish.minIdleMillis(),
+                            args.minIdleMillis(),
                             options.deliveredMillis(round.nowMillis()),
                             options.deliveries,
                             /* isDelivery= */ !options.isJustId,
@@ -163,21 +163,21 @@ public final class ClaimCommand extends WorkerCommand {
         @Override
         public boolean answer(Round round, Outcome outcome) throws IOException {
             if (!outcome.isRefused()) {
-                DeliveredEntries entries =
-                        new DeliveredEntries(
+                DeliveredEntryWriter entries =
+                        new DeliveredEntryWriter(
                                 outcome.deliveries(),
-                                wish.options().isJustId
-                                        ? DeliveredEntries.Form.ID
-                                        : DeliveredEntries.Form.ENTRY);
-                reply.send(out -> entries.write(round.groups(), wish.group(), reply, out));
+                                args.options().isJustId
+                                        ? DeliveredEntryWriter.Form.ID
+                                        : DeliveredEntryWriter.Form.ENTRY);
+                reply.send(out -> entries.write(round.groups(), args.group(), reply, out));
             }
             return !outcome.isRefused();
         }
 
         @Override
         public void answer(Round round) throws IOException {
-            var _ = existing(round, wish.group());
-            round.groups().onPoll(wish.group(), wish.consumer(), round.nowMillis());
+            var _ = existing(round, args.group());
+            round.groups().onPoll(args.group(), args.consumer(), round.nowMillis());
             reply.send(out -> out.arrayHeader(0));
         }
     }

@@ -8,22 +8,22 @@ import io.sierra.storage.concurrent.OwnedBy;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The calls to groups that a client has under way. */
+/** Tracks one client's consumer group commands in flight. */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientCalls implements ClientState {
-    /** Most acknowledgements under way; those of a pipeline share their events. */
-    private static final int MAX_UNDER_WAY = 1024;
+    /** Maximum number of acknowledgements in flight. Pipelined acknowledgements share events. */
+    private static final int MAX_IN_FLIGHT = 1024;
 
-    private int underWay;
+    private int inFlight;
     private long heldBytes;
 
-    /** The call that no later request may overtake; null if there is none. */
-    private @Nullable CallReply exclusive;
+    /** The call that later requests must wait for, or null. */
+    private @Nullable GroupCallReply exclusive;
 
-    /** Ends the wait of that call, with an error or with nothing. */
-    private @Nullable Consumer<@Nullable String> waitEnder;
+    /** Unblocks the exclusive call, with an error or (given null) an empty reply. */
+    private @Nullable Consumer<@Nullable String> unblocker;
 
-    /** Index at which the next read of very many streams begins. */
+    /** The index at which the next XREADGROUP over many streams starts, for fairness. */
     private int nextStream;
 
     /** Returns the consumer group calls of a client. */
@@ -33,12 +33,12 @@ public final class ClientCalls implements ClientState {
 
     @Override
     public boolean isWaiting() {
-        return exclusive != null || underWay >= MAX_UNDER_WAY;
+        return exclusive != null || inFlight >= MAX_IN_FLIGHT;
     }
 
     @Override
     public boolean isBusy() {
-        return underWay > 0;
+        return inFlight > 0;
     }
 
     @Override
@@ -47,14 +47,14 @@ public final class ClientCalls implements ClientState {
     }
 
     /**
-     * Ends a wait for entries.
+     * Unblocks a blocked XREADGROUP.
      *
-     * @param error for the client; null: it is told that there is nothing
+     * @param error the error reply; null for an empty reply
      */
     public void endWait(@Nullable String error) {
-        Consumer<@Nullable String> ender = waitEnder;
-        if (ender != null) {
-            ender.accept(error);
+        Consumer<@Nullable String> action = unblocker;
+        if (action != null) {
+            action.accept(error);
         }
     }
 
@@ -68,22 +68,22 @@ public final class ClientCalls implements ClientState {
         endWait(reason == null ? null : ErrorReplies.of(reason));
     }
 
-    void onBegun(CallReply reply, boolean isExclusive, long bytes) {
-        underWay++;
+    void onBegun(GroupCallReply reply, boolean isExclusive, long bytes) {
+        inFlight++;
         heldBytes += bytes;
         exclusive = isExclusive ? reply : exclusive;
     }
 
-    void onBlocking(Consumer<@Nullable String> ender) {
-        waitEnder = ender;
+    void onBlocking(Consumer<@Nullable String> action) {
+        unblocker = action;
     }
 
-    void onDone(CallReply reply, long bytes) {
-        underWay--;
+    void onDone(GroupCallReply reply, long bytes) {
+        inFlight--;
         heldBytes -= bytes;
         if (exclusive == reply) {
             exclusive = null;
-            waitEnder = null;
+            unblocker = null;
         }
     }
 
@@ -91,7 +91,7 @@ public final class ClientCalls implements ClientState {
         return nextStream;
     }
 
-    void goOnAt(int index) {
+    void setNextStream(int index) {
         nextStream = index;
     }
 }

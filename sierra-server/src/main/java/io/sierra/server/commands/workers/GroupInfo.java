@@ -15,11 +15,11 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 
-/** What {@code XINFO} tells of groups: Redis's fields, and none of our own. */
+/** Writes the consumer group parts of {@code XINFO} replies, with exactly Redis's fields. */
 public final class GroupInfo {
     private GroupInfo() {}
 
-    /** Redis's refusal of a group that an existing stream does not have. */
+    /** Returns Redis's error for a group that is missing from an existing stream. */
     public static RefusedException noSuchGroup(StreamId stream, String group) {
         return new RefusedException(
                 "NOGROUP No such consumer group '%s' for key name '%s'".formatted(group, stream));
@@ -59,7 +59,9 @@ public final class GroupInfo {
         }
     }
 
-    /** Writes the groups of {@code XINFO STREAM FULL}, with so many entries of each list. */
+    /**
+     * Writes the groups of {@code XINFO STREAM FULL}, with up to {@code count} entries per list.
+     */
     public static void inFull(StoredGroups groups, long count, RespWriter out) throws IOException {
         out.arrayHeader(groups.all().size());
         for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
@@ -89,7 +91,7 @@ public final class GroupInfo {
         }
     }
 
-    /** Writes three fields. */
+    /** Writes {@code last-delivered-id}, {@code entries-read} and {@code lag}. */
     private static void position(StoredGroups groups, StreamGroup group, RespWriter out)
             throws IOException {
         Position position = group.position();
@@ -100,7 +102,7 @@ public final class GroupInfo {
             out.nullValue();
         } else {
             out.integer(position.entriesRead());
-            if (position.next() > 0) { // as in Redis, ENTRIESREAD counts only behind an entry
+            if (position.next() > 0) { // as in Redis, ENTRIESREAD applies only after an entry
                 lag = Math.clamp(groups.stream().end() - position.entriesRead(), 0, lag);
             }
         }

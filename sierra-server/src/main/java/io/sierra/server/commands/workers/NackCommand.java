@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code XNACK <stream_id> <group> SILENT|FAIL|FATAL IDS <n> <id> … [RETRYCOUNT <n>] [FORCE]}:
- * gives entries back, so that others can claim them at once.
+ * releases pending entries, so that other consumers can claim them immediately.
  */
 public final class NackCommand extends WorkerCommand {
     @Override
@@ -54,13 +54,13 @@ public final class NackCommand extends WorkerCommand {
         if (entries.isEmpty()) {
             throw new RefusedException("ERR syntax error, expected IDS keyword");
         }
-        GiveBack named = new GiveBack(group, entries, deliveries, isSilent);
+        GiveBack nack = new GiveBack(group, entries, deliveries, isSilent);
         boolean forces = isForced;
         return request(
                 stream,
                 client,
-                CallReply.Kind.EXCLUSIVE,
-                reply -> new NackCall(reply, named, forces));
+                GroupCallReply.Kind.EXCLUSIVE,
+                reply -> new NackCall(reply, nack, forces));
     }
 
     private static List<Entry> takeIds(Words words) {
@@ -78,28 +78,27 @@ public final class NackCommand extends WorkerCommand {
     }
 
     private static final class NackCall extends Call {
-        private final GiveBack named;
+        private final GiveBack nack;
         private final boolean isForced;
 
-        NackCall(CallReply reply, GiveBack named, boolean isForced) {
+        NackCall(GroupCallReply reply, GiveBack nack, boolean isForced) {
             super(reply);
-            this.named = named;
+            this.nack = nack;
             this.isForced = isForced;
         }
 
         @Override
         public @Nullable GroupRequest plan(Round round) throws IOException {
-            StreamGroup group = round.groups().group(named.group());
+            StreamGroup group = round.groups().group(nack.group());
             if (group == null) {
                 return null;
             }
             List<Entry> entries =
-                    isForced ? round.groups().stream().withSizes(named.entries()) : named.entries();
+                    isForced ? round.groups().stream().withSizes(nack.entries()) : nack.entries();
             return entries.stream()
                             .anyMatch(entry ->
                                     entry.size() > 0 || group.pending().find(entry) != null)
-                    ? new GiveBack(
-                            named.group(), entries, named.deliveries(), named.undoesDelivery())
+                    ? new GiveBack(nack.group(), entries, nack.deliveries(), nack.undoesDelivery())
                     : null;
         }
 
@@ -113,7 +112,7 @@ public final class NackCommand extends WorkerCommand {
 
         @Override
         public void answer(Round round) throws IOException {
-            var _ = existing(round, named.group());
+            var _ = existing(round, nack.group());
             reply.send(out -> out.integer(0));
         }
     }

@@ -19,12 +19,12 @@ import java.util.NavigableMap;
 import java.util.Objects;
 
 /**
- * {@code XPENDING <stream_id> <group> [[IDLE <min-ms>] <start> <end> <count> [<consumer>]]}: the
- * entries that are not acknowledged.
+ * {@code XPENDING <stream_id> <group> [[IDLE <min-ms>] <start> <end> <count> [<consumer>]]}: lists
+ * the delivered but unacknowledged entries.
  */
 public final class PendingCommand extends WorkerCommand {
-    /** Redis's idle time of an entry that was given back. */
-    private static final long GIVEN_BACK = -1;
+    /** The idle time that Redis reports for a nacked entry. */
+    private static final long NACKED_IDLE_TIME = -1;
 
     private interface Report {
         void write(Round round, StreamGroup group, RespWriter out) throws IOException;
@@ -43,7 +43,7 @@ public final class PendingCommand extends WorkerCommand {
         return request(
                 stream,
                 client,
-                CallReply.Kind.EXCLUSIVE,
+                GroupCallReply.Kind.EXCLUSIVE,
                 reply ->
                         new Call(reply) {
                             @Override
@@ -86,8 +86,8 @@ public final class PendingCommand extends WorkerCommand {
         if (words.remaining() < 3 || words.remaining() > 4) {
             throw new RefusedException(SYNTAX_ERROR);
         }
-        Bound start = Bound.takeStart(words);
-        Bound end = Bound.takeEnd(words);
+        PendingRangeBound start = PendingRangeBound.takeStart(words);
+        PendingRangeBound end = PendingRangeBound.takeEnd(words);
         long count = Math.clamp(takeNumber(words, NO_INTEGER), 0, Limit.MAX_COUNT);
         String consumer = words.atEnd() ? null : takeName(words, "consumer");
         return (round, group, out) -> {
@@ -109,7 +109,7 @@ public final class PendingCommand extends WorkerCommand {
         out.arrayHeader(4);
         out.bulk(pending.entry().id());
         out.bulk(Objects.requireNonNullElse(pending.consumer(), ""));
-        out.integer(pending.consumer() == null ? GIVEN_BACK : pending.idleMillis(nowMillis));
+        out.integer(pending.consumer() == null ? NACKED_IDLE_TIME : pending.idleMillis(nowMillis));
         out.integer(pending.deliveries());
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code XREADGROUP GROUP <group> <consumer> [COUNT <n>] [BLOCK <ms>] [CLAIM <min-idle-ms>] [NOACK]
- * STREAMS <stream_id> … <id|>> …}: takes new entries, or reads the consumer's pending ones again.
+ * STREAMS <stream_id> … <id|>> …}: delivers new entries, or rereads the consumer's pending entries.
  */
 public final class ReadGroupCommand extends WorkerCommand {
     @Override
@@ -55,10 +55,11 @@ public final class ReadGroupCommand extends WorkerCommand {
         while (streams.size() < words.remaining()) {
             streams.add(takeStreamToChange(words, client));
         }
-        List<ReadWish.Source> sources = new ArrayList<>();
-        streams.forEach(stream -> sources.add(new ReadWish.Source(stream, takeId(words))));
-        ReadWish wish =
-                new ReadWish(
+        List<ReadGroupArguments.Source> sources = new ArrayList<>();
+        streams.forEach(
+                stream -> sources.add(new ReadGroupArguments.Source(stream, takeId(words))));
+        ReadGroupArguments args =
+                new ReadGroupArguments(
                         group,
                         consumer,
                         count > 0 ? count : Long.MAX_VALUE,
@@ -66,7 +67,7 @@ public final class ReadGroupCommand extends WorkerCommand {
                         minIdleMillis,
                         needsNoAck,
                         sources);
-        return new Request.Follow(streams, IntStream::empty, () -> begin(wish, client));
+        return new Request.Follow(streams, IntStream::empty, () -> begin(args, client));
     }
 
     private static long takeMillis(Words words, String name, String ifNegative) {
@@ -91,13 +92,13 @@ public final class ReadGroupCommand extends WorkerCommand {
         return words.takeKeyword(">") ? null : EntryId.take(words);
     }
 
-    private static void begin(ReadWish wish, Client client) {
-        CallReply.Kind kind =
-                wish.blockMillis() == GroupRequest.NONE
-                        ? CallReply.Kind.EXCLUSIVE
-                        : CallReply.Kind.BLOCKING;
-        new GroupRead(
-                        wish,
+    private static void begin(ReadGroupArguments args, Client client) {
+        GroupCallReply.Kind kind =
+                args.blockMillis() == GroupRequest.NONE
+                        ? GroupCallReply.Kind.EXCLUSIVE
+                        : GroupCallReply.Kind.BLOCKING;
+        new ReadGroupExecution(
+                        args,
                         begin(client, kind),
                         ClientCalls.of(client),
                         client.commands().streamGroups(),

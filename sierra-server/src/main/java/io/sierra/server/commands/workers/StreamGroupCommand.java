@@ -40,12 +40,13 @@ public final class StreamGroupCommand extends WorkerCommand {
         DELCONSUMER
     }
 
-    /** Makes the request of a subcommand. */
-    private interface Plan {
+    /** Builds the request of a subcommand from the current state of the stream. */
+    private interface RequestFactory {
         GroupRequest in(StoredStream stream) throws IOException;
     }
 
-    private record Change(Subcommand subcommand, String group, boolean makesStream, Plan plan) {}
+    private record ParsedSubcommand(
+            Subcommand subcommand, String group, boolean makesStream, RequestFactory plan) {}
 
     @Override
     public Request parse(Words words, Client client) {
@@ -60,7 +61,7 @@ public final class StreamGroupCommand extends WorkerCommand {
         Subcommand subcommand = takeSubcommand(words);
         StreamId stream = takeStreamToChange(words, client);
         String group = takeName(words, "group");
-        Change change =
+        ParsedSubcommand change =
                 switch (subcommand) {
                     case CREATE, SETID -> takePosition(words, subcommand, group);
                     case DESTROY -> changeOf(subcommand, new Destroy(group));
@@ -77,7 +78,7 @@ public final class StreamGroupCommand extends WorkerCommand {
         return request(
                 stream,
                 client,
-                CallReply.Kind.EXCLUSIVE,
+                GroupCallReply.Kind.EXCLUSIVE,
                 reply -> new ChangeCall(reply, change, groups));
     }
 
@@ -91,11 +92,12 @@ public final class StreamGroupCommand extends WorkerCommand {
                 "ERR unknown subcommand '%s'. Try XGROUP HELP.".formatted(words.request().text(1)));
     }
 
-    private static Change changeOf(Subcommand subcommand, GroupRequest request) {
-        return new Change(subcommand, request.group(), /* makesStream= */ false, _ -> request);
+    private static ParsedSubcommand changeOf(Subcommand subcommand, GroupRequest request) {
+        return new ParsedSubcommand(
+                subcommand, request.group(), /* makesStream= */ false, _ -> request);
     }
 
-    private static Change takePosition(Words words, Subcommand subcommand, String group) {
+    private static ParsedSubcommand takePosition(Words words, Subcommand subcommand, String group) {
         boolean isNew = subcommand == Subcommand.CREATE;
         boolean isAtEnd = words.takeKeyword("$") || (!isNew && words.takeKeyword("+"));
         EntryId id =
@@ -119,20 +121,20 @@ public final class StreamGroupCommand extends WorkerCommand {
             }
         }
         long entriesRead = given;
-        return new Change(
+        return new ParsedSubcommand(
                 subcommand,
                 group,
                 makesStream,
                 stream -> {
-                    Position position = positionBehind(id, stream, entriesRead);
+                    Position position = positionAfter(id, stream, entriesRead);
                     return isNew ? new Create(group, position) : new SetPosition(group, position);
                 });
     }
 
-    /** The position of a group that has got the entries up to an id. */
-    static Position positionBehind(EntryId id, StoredStream stream, long entriesRead)
+    /** Returns the position of a group that has received all entries up to {@code id}. */
+    static Position positionAfter(EntryId id, StoredStream stream, long entriesRead)
             throws IOException {
-        EntryPosition positions = Bound.positionsIn(stream);
+        EntryPosition positions = PendingRangeBound.positionsIn(stream);
         long read = Math.min(entriesRead, stream.end());
         if (!id.equals(EntryId.MAX)) {
             return new Position(positions.after(id), entryOf(id), read);
@@ -141,10 +143,10 @@ public final class StreamGroupCommand extends WorkerCommand {
     }
 
     private static final class ChangeCall extends Call {
-        private final Change change;
+        private final ParsedSubcommand change;
         private final StreamGroups groups;
 
-        ChangeCall(CallReply reply, Change change, StreamGroups groups) {
+        ChangeCall(GroupCallReply reply, ParsedSubcommand change, StreamGroups groups) {
             super(reply);
             this.change = change;
             this.groups = groups;

@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Command on a group of workers. */
+/** Base class of the commands for consumer groups on streams, with their parsing helpers. */
 abstract class WorkerCommand implements ServerCommand {
     private static final int MAX_NAME_LENGTH_BYTES = 1024;
 
@@ -32,11 +32,11 @@ abstract class WorkerCommand implements ServerCommand {
         return "";
     }
 
-    /** A call that has one reply. */
+    /** A group call that sends exactly one reply. */
     abstract static class Call implements GroupCall {
-        final CallReply reply;
+        final GroupCallReply reply;
 
-        Call(CallReply reply) {
+        Call(GroupCallReply reply) {
             this.reply = reply;
         }
 
@@ -46,12 +46,12 @@ abstract class WorkerCommand implements ServerCommand {
         }
     }
 
-    /** The request of a call, which begins after the earlier appends and reads of its client. */
+    /** Returns a request that submits a call after the client's earlier appends and reads. */
     static Request request(
             StreamId stream,
             Client client,
-            CallReply.Kind kind,
-            Function<CallReply, GroupCall> call) {
+            GroupCallReply.Kind kind,
+            Function<GroupCallReply, GroupCall> call) {
         return new Request.Follow(
                 List.of(stream),
                 IntStream::empty,
@@ -61,10 +61,10 @@ abstract class WorkerCommand implements ServerCommand {
                                 .submit(stream, call.apply(begin(client, kind))));
     }
 
-    /** Leaves the reply to the current command to another thread. */
-    static CallReply begin(Client client, CallReply.Kind kind) {
-        CallReply reply =
-                new CallReply(
+    /** Defers the reply to the current command, so that another thread can send it. */
+    static GroupCallReply begin(Client client, GroupCallReply.Kind kind) {
+        GroupCallReply reply =
+                new GroupCallReply(
                         client.connection(),
                         Objects.requireNonNull(client.current()),
                         ClientCalls.of(client),
@@ -75,7 +75,7 @@ abstract class WorkerCommand implements ServerCommand {
         return reply;
     }
 
-    /** Takes the id of a stream that can have groups. */
+    /** Parses the id of a stream that can have consumer groups. */
     static StreamId takeStream(Words words) {
         StreamId stream = words.takeStreamId("stream id");
         if (!PendingStreams.canHaveGroups(stream)) {
@@ -84,13 +84,13 @@ abstract class WorkerCommand implements ServerCommand {
                             .formatted(
                                     PendingStreams.MAX_STREAM_LENGTH_BYTES, stream.lengthBytes()));
         }
-        var _ =
-                words.keyOf(
-                        stream, /* named= */ null); // refuses while the rule for keys is unknown
+        var _ = words.keyOf(stream, /* named= */ null); // throws while the key rule is unknown
         return stream;
     }
 
-    /** The same for a client that wants to change its groups. */
+    /**
+     * Like {@link #takeStream}, and checks the client's permission to change the stream's groups.
+     */
     static StreamId takeStreamToChange(Words words, Client client) {
         StreamId stream = takeStream(words);
         User limits = client.access().limits();
@@ -103,7 +103,7 @@ abstract class WorkerCommand implements ServerCommand {
         return stream;
     }
 
-    /** Takes the name of a group or a consumer. */
+    /** Parses the name of a group or a consumer. */
     static String takeName(Words words, String of) {
         int lengthBytes = words.atEnd() ? 0 : words.request().bytes(words.position()).length;
         if (lengthBytes > MAX_NAME_LENGTH_BYTES) {
@@ -114,7 +114,7 @@ abstract class WorkerCommand implements ServerCommand {
         return words.takeText("name of a " + of + " in UTF-8");
     }
 
-    /** Takes a signed number, or refuses with this error. */
+    /** Parses a signed integer, or rejects the command with {@code error}. */
     static long takeNumber(Words words, String error) {
         try {
             return RedisNumbers.take(words);
@@ -123,23 +123,22 @@ abstract class WorkerCommand implements ServerCommand {
         }
     }
 
-    /** Takes an option that has a value behind it. */
+    /** Consumes {@code option} and returns true if it is next and a value follows it. */
     static boolean takeOption(Words words, String option) {
         return words.remaining() > 1 && words.takeKeyword(option);
     }
 
-    /** The entry that an id names. */
     static Entry entryOf(EntryId id) {
         return new Entry(id.millis(), id.version());
     }
 
-    /** Redis's refusal of a group that is not there. */
+    /** Returns Redis's error for a missing stream or group. */
     static RefusedException noGroup(StreamId stream, String group) {
         return new RefusedException(
                 "NOGROUP No such key '%s' or consumer group '%s'".formatted(stream, group));
     }
 
-    /** The group of a name, unless it is refused. */
+    /** Returns the named group, or rejects the command with {@code NOGROUP}. */
     static StreamGroup existing(Round round, String name) {
         StreamGroup group = round.groups().group(name);
         if (group == null) {

@@ -1,4 +1,7 @@
-/** Commands of Redis by which groups of workers share the entries of a stream. */
+/**
+ * The Redis commands for consumer groups on streams: {@code XGROUP}, {@code XREADGROUP}, {@code
+ * XACK} and related commands. Start at {@link io.sierra.server.commands.workers.ReadGroupCommand}.
+ */
 @NullMarked
 package io.sierra.server.commands.workers;
 

@@ -5,11 +5,11 @@ import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The message for a node whose {@code DAYS} policies wait for {@code ERETAIN CLOCK}. */
+/** Formats the warning that a node's {@code DAYS} policies wait for {@code ERETAIN CLOCK}. */
 public final class ClockWarning {
     private ClockWarning() {}
 
-    /** Joins the messages for these clock jumps by node index; null if there are none. */
+    /** Joins the warnings for clock jumps, given by node index; returns null if there are none. */
     public static @Nullable String ofAll(Map<Integer, Long> jumpMillis, int ownNode) {
         StringJoiner messages = new StringJoiner(". ");
         jumpMillis.forEach((node, millis) ->
@@ -18,7 +18,7 @@ public final class ClockWarning {
     }
 
     /**
-     * Describes the cause and the remedy. It suggests no date, because the clock may be wrong.
+     * Describes the cause and the remedy. Suggests no date, because the clock may be wrong.
      *
      * @param node such as {@code node 2} or {@code this node}
      * @param jumpMillis negative if the clock went back

@@ -7,13 +7,14 @@ import java.util.OptionalLong;
 /**
  * The effect that a change of a retention policy would have on the existing events.
  *
- * @param matched streams to which the change applies
- * @param streams those of them that would lose events
- * @param events that would be deleted: by {@code DAYS} all of them, once they are old enough
- * @param oldestMillis earliest time of the first deleted event of a stream
- * @param newestMillis latest time of the last deleted event of a stream
+ * @param matched the number of streams to which the change applies
+ * @param streams the number of matched streams that would lose events
+ * @param events the number of events that would be deleted; for {@code DAYS}, all events, once old
+ *     enough
+ * @param oldestMillis earliest timestamp among each stream's first deleted event
+ * @param newestMillis latest timestamp among each stream's last deleted event
  * @param sample the first few streams that would lose events
- * @param isComplete false if the numbers and times cover only a part of the streams
+ * @param isComplete false if the numbers and timestamps cover only some of the streams
  */
 public record PolicyPreview(
         long matched,

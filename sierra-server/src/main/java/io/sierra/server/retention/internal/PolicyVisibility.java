@@ -19,7 +19,7 @@ public record PolicyVisibility(@Nullable User user) {
         return user == null || user.sees(stream);
     }
 
-    /** Whether the user may read every stream to which a pattern can apply, snapshots included. */
+    /** Returns true if the user may read every stream under a pattern, including snapshots. */
     public boolean seesAllOf(String pattern) {
         if (pattern.endsWith("*")) {
             return user == null || user.seesAllWith(prefixOf(pattern));
@@ -30,8 +30,8 @@ public record PolicyVisibility(@Nullable User user) {
     }
 
     /**
-     * Whether a pattern covers names that the user may read, and reveals no other name. A mere
-     * overlap is not enough: {@code *-public} overlaps every prefix.
+     * Returns true if the user may see a policy's pattern: it covers readable streams and reveals
+     * no other name. An overlap is not enough, because {@code *-public} overlaps every prefix.
      */
     public boolean seesPattern(String pattern) {
         if (!pattern.endsWith("*")) {

@@ -1,0 +1,37 @@
+package io.sierra.server.commands.keys;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.text.GlobPattern;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.StreamPage;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/** Collects the distinct stream ids that match a glob pattern, across partition keys. */
+final class KeyCollector {
+    private final GlobPattern pattern;
+    private final Set<StreamId> found = new LinkedHashSet<>();
+
+    KeyCollector(GlobPattern pattern) {
+        this.pattern = pattern;
+    }
+
+    void addAll(StreamPage page) {
+        for (ListedStream stream : page.streams()) {
+            StreamId id = stream.streamId();
+            if (pattern.matches(id.utf8(), id.lengthBytes())) {
+                found.add(id);
+            }
+        }
+    }
+
+    int count() {
+        return found.size();
+    }
+
+    void write(RespWriter out) {
+        out.arrayHeader(found.size());
+        found.forEach(stream -> out.bulk(stream.utf8()));
+    }
+}

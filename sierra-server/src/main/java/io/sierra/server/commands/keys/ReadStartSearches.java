@@ -1,0 +1,86 @@
+package io.sierra.server.commands.keys;
+
+import io.sierra.cluster.subscription.StartSearch;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Searches for the XREAD start positions that have to be looked up in the stream. */
+final class ReadStartSearches {
+    private ReadStartSearches() {}
+
+    /** Finds the position after an id, as defined by {@link EntryPosition}. */
+    static final class After implements StartSearch {
+        private final EntryId id;
+        private EntryPosition.@Nullable Search search;
+
+        /** True if the id lies beyond the end of the stream, for example on a lagging node. */
+        private boolean isAhead;
+
+        After(EntryId id) {
+            this.id = id;
+        }
+
+        @Override
+        public long goOn(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+                throws IOException {
+            EntryPosition position = new EntryPosition(reader, streamId, key, watermark);
+            if (search == null) {
+                long known = position.afterKnownEntry(id);
+                if (known != EntryPosition.AHEAD) {
+                    return known;
+                }
+                search = new EntryPosition.Search(id, /* firstVersion= */ 0);
+            }
+            if (!position.advance(search)) {
+                return UNFINISHED;
+            }
+            isAhead = search.found() == EntryPosition.AHEAD;
+            return isAhead ? reader.streamVersion(streamId, key, watermark) + 1 : search.found();
+        }
+
+        @Override
+        public boolean isBeforeStart(EventView event) {
+            if (!isAhead) {
+                return false;
+            }
+            int order = EntryId.of(event).compareTo(id);
+            isAhead = order < 0;
+            return order <= 0;
+        }
+    }
+
+    /** Finds the last entry that is not erased, or else the end of the stream. */
+    static final class AtLast implements StartSearch {
+        private long next = Long.MAX_VALUE;
+        private long found = UNFINISHED;
+
+        @Override
+        public long goOn(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+                throws IOException {
+            next =
+                    reader.scanStream(
+                            streamId,
+                            key,
+                            new ScanRange(0, next, /* isBackwards= */ true),
+                            ScanRange.MAX_LOOKED_AT,
+                            watermark,
+                            event -> {
+                                found = event.isErased() ? UNFINISHED : event.streamVersion();
+                                return event.isErased();
+                            });
+            return found == UNFINISHED && next == ScanRange.NO_MORE
+                    ? reader.streamVersion(streamId, key, watermark) + 1
+                    : found;
+        }
+
+        @Override
+        public boolean isBeforeStart(EventView event) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package io.sierra.server.commands.keys;
+
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.events.EntryPageWriter;
+import io.sierra.server.commands.events.PageWriter;
+import io.sierra.server.commands.events.StreamLists;
+import io.sierra.server.connection.ReadContext;
+import io.sierra.server.resp.EntryFields;
+import io.sierra.server.resp.Frames;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streams.StreamGroups;
+import io.sierra.storage.Features;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stream viewed as a Redis key: resolved to one partition key, and readable up to a watermark.
+ * Its events appear as Redis stream entries.
+ */
+record ResolvedStream(StreamId id, PartitionKey key, long watermark, long lastVersion) {
+    static final ScanRange OLDEST_FIRST = new ScanRange(0, Long.MAX_VALUE, false);
+    static final ScanRange NEWEST_FIRST = new ScanRange(0, Long.MAX_VALUE, true);
+
+    private static final byte[] NOTHING = {};
+
+    interface EventAction {
+        void accept(EventView event);
+    }
+
+    /**
+     * Locates a stream under its default partition key, or else under the first explicit key found.
+     * As in Redis, a stream trimmed to zero entries still exists, but a deleted stream does not.
+     */
+    static @Nullable ResolvedStream find(StreamId id, ReadContext context) throws IOException {
+        EventReader reader = context.reader();
+        PartitionKey key = context.node().keyRule().keyOf(id);
+        long lastVersion = reader.streamVersion(id, key, context.watermark());
+        if (lastVersion >= 0 && !isDeleted(id, key, lastVersion, context)) {
+            return new ResolvedStream(id, key, context.watermark(), lastVersion);
+        }
+        if (StreamGroups.hasLog(
+                id, key, reader, context.watermark())) { // for example after MKSTREAM
+            return new ResolvedStream(id, key, context.watermark(), lastVersion);
+        }
+        StreamRange range = new StreamRange(id.utf8(), NOTHING);
+        for (ListedStream listed : StreamLists.page(range, /* count= */ 1, context).streams()) {
+            if (listed.streamId().equals(id) && !listed.partitionKey().equals(key)) {
+                long end = reader.watermark(listed.partitionId());
+                long last = reader.streamVersion(id, listed.partitionKey(), end);
+                return new ResolvedStream(id, listed.partitionKey(), end, last);
+            }
+        }
+        return null;
+    }
+
+    private static boolean isDeleted(
+            StreamId id, PartitionKey key, long lastVersion, ReadContext context)
+            throws IOException {
+        return context.node().features().contains(Features.EXPIRED)
+                && context.reader().lifeStart(id, key, context.watermark()) > lastVersion;
+    }
+
+    /**
+     * Returns the number of events. Versions may have gaps, so only the stream catalogue is exact.
+     */
+    long length(ReadContext context) throws IOException {
+        Partitioning partitioning = context.node().partitioning();
+        long[] ends = new long[partitioning.partitionCount()];
+        ends[partitioning.partitionOf(key)] = watermark;
+        StreamRange range = new StreamRange(id.utf8(), NOTHING);
+        try {
+            for (ListedStream listed :
+                    context.reader().listStreams(range, /* count= */ 1, ends).streams()) {
+                if (listed.streamId().equals(id) && !isTrimmedSince(context)) {
+                    return listed.events() - Math.max(0, listed.lastVersion() - lastVersion);
+                }
+            }
+        } catch (ListIncompleteException _) {
+            // The catalogue may take hours to rebuild.
+        }
+        // Exact unless events were lost.
+        long firstVersion = context.reader().firstVersion(id, key, watermark);
+        return firstVersion < 0 ? 0 : lastVersion - firstVersion + 1;
+    }
+
+    /**
+     * Returns true if a trim after the watermark has removed events, which the stream catalogue may
+     * already reflect.
+     */
+    private boolean isTrimmedSince(ReadContext context) throws IOException {
+        EventReader reader = context.reader();
+        long now = reader.watermark(context.node().partitioning().partitionOf(key));
+        return now != watermark
+                && context.node().features().contains(Features.EXPIRED)
+                && reader.firstVersion(id, key, now) != reader.firstVersion(id, key, watermark);
+    }
+
+    /** Visits the first event in the given scan order; returns false if the stream is empty. */
+    boolean visitFirst(ScanRange order, EventReader reader, EventAction action) throws IOException {
+        boolean[] isFound = {false};
+        var _ =
+                reader.scanStream(
+                        id,
+                        key,
+                        order,
+                        /* count= */ 1,
+                        watermark,
+                        event -> {
+                            action.accept(event);
+                            isFound[0] = true;
+                            return false;
+                        });
+        return isFound[0];
+    }
+
+    /** Writes an array of entries. */
+    void entries(ScanRange range, long count, ReadContext context, RespWriter out)
+            throws IOException {
+        if (count == 0) {
+            out.arrayHeader(0);
+            return;
+        }
+        Frames entries = context.newFrames();
+        try {
+            PageWriter page =
+                    new EntryPageWriter(
+                            entries, out.version(), context.pageBytes(), context.longFromBytes());
+            // Erased entries are skipped. Other erased events stay visible, marked as erased.
+            EventVisitor visitor =
+                    event ->
+                            (event.isErased() && EntryFields.isEntry(event)) || page.onEvent(event);
+            ScanRange rest = range;
+            boolean hasMore = true;
+            for (int parts = 0; hasMore; parts++) {
+                ReadContext.requirePatience(parts);
+                long remaining = count - page.count();
+                long next =
+                        context.reader().scanStream(id, key, rest, remaining, watermark, visitor);
+                hasMore = next != ScanRange.NO_MORE && !page.isCut() && page.count() < count;
+                rest = hasMore ? rest.from(next) : rest;
+            }
+            out.arrayHeader(page.count());
+            out.frames(entries);
+        } finally {
+            entries.release();
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package io.sierra.server.commands.workers;
+
+import io.sierra.server.resp.EntryReplies;
+import io.sierra.server.resp.Frames;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streams.Entry;
+import io.sierra.server.streams.Outcome.Delivery;
+import io.sierra.server.streams.StoredGroups;
+import io.sierra.server.streams.StoredStream;
+import io.sierra.storage.read.EventView;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads delivered entries from their stream and writes them as a RESP array. */
+final class DeliveredEntryWriter {
+    /** The reply format of one entry. */
+    enum Form {
+        /** Id and fields. */
+        ENTRY,
+        /** Id and fields. A deleted entry has nil fields and stays pending. */
+        HISTORY,
+        /** Id, fields, idle time and number of earlier deliveries. */
+        WITH_DELIVERY_INFO,
+        /** Only the id. */
+        ID
+    }
+
+    private final List<Delivery> deliveries;
+    private final Form form;
+    private final List<Entry> deleted = new ArrayList<>();
+
+    /** Index of the next delivery to write. */
+    private int next;
+
+    DeliveredEntryWriter(List<Delivery> deliveries, Form form) {
+        this.deliveries = deliveries;
+        this.form = form;
+    }
+
+    /**
+     * Writes the array. Erased or trimmed entries are omitted and leave the pending list, except in
+     * the {@code HISTORY} form.
+     */
+    void write(StoredGroups groups, String group, GroupCallReply reply, RespWriter out)
+            throws IOException {
+        Frames entries = reply.newFrames();
+        try {
+            RespWriter writer = reply.writerTo(entries);
+            while (next < deliveries.size()) {
+                writeRun(groups.stream(), writer);
+            }
+            groups.drop(group, deleted);
+            out.arrayHeader(count());
+            out.frames(entries);
+        } finally {
+            entries.release();
+        }
+    }
+
+    /** Returns the number of entries written. */
+    int count() {
+        return deliveries.size() - deleted.size();
+    }
+
+    /** Returns the erased or trimmed entries that were omitted. */
+    List<Entry> deleted() {
+        return deleted;
+    }
+
+    /** Writes the next run of consecutive versions, with a single read. */
+    private void writeRun(StoredStream stream, RespWriter out) throws IOException {
+        int start = next;
+        long first = versionAt(start);
+        int length = 1;
+        while (start + length < deliveries.size() && versionAt(start + length) == first + length) {
+            length++;
+        }
+        if (first + length > stream.end()) { // must not be mistaken for a deleted entry
+            throw new IOException(
+                    "version "
+                            + first
+                            + " of stream "
+                            + stream.id()
+                            + " has not reached this node yet");
+        }
+        stream.visit(
+                first,
+                first + length,
+                event -> {
+                    if (!event.isErased()) {
+                        skipDeleted(start + (int) (event.streamVersion() - first), out);
+                        write(deliveries.get(next++), event, out);
+                    }
+                    return true;
+                });
+        skipDeleted(start + length, out);
+    }
+
+    private long versionAt(int index) {
+        return deliveries.get(index).entry().version();
+    }
+
+    private void skipDeleted(int endIndex, RespWriter out) {
+        for (; next < endIndex; next++) {
+            Entry entry = deliveries.get(next).entry();
+            if (form == Form.HISTORY) {
+                out.arrayHeader(2);
+                out.bulk(entry.id());
+                out.nullArray();
+            } else {
+                deleted.add(entry);
+            }
+        }
+    }
+
+    private void write(Delivery delivery, EventView event, RespWriter out) {
+        switch (form) {
+            case ENTRY, HISTORY -> EntryReplies.entry(event, out);
+            case ID -> out.bulk(delivery.entry().id());
+            case WITH_DELIVERY_INFO -> {
+                out.arrayHeader(4);
+                out.bulk(delivery.entry().id());
+                EntryReplies.fields(event, out);
+                out.integer(delivery.idleMillis());
+                out.integer(delivery.earlier());
+            }
+        }
+    }
+}

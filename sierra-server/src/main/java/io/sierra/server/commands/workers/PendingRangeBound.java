@@ -1,0 +1,89 @@
+package io.sierra.server.commands.workers;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.keys.EntryId;
+import io.sierra.server.commands.keys.EntryPosition;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.streams.Entry;
+import io.sierra.server.streams.PendingList;
+import io.sierra.server.streams.StoredStream;
+import java.io.IOException;
+import java.util.Objects;
+
+/**
+ * The start or end of a range of pending entries.
+ *
+ * @param isExclusive true if the entry with this id is outside the range
+ */
+record PendingRangeBound(EntryId id, boolean isExclusive) {
+    /** Parses the start of a range. */
+    static PendingRangeBound takeStart(Words words) {
+        PendingRangeBound start = take(words, /* missingVersion= */ 0);
+        if (start.isExclusive && start.id.equals(EntryId.MAX)) {
+            throw new RefusedException("ERR invalid start ID for the interval");
+        }
+        return start;
+    }
+
+    /** Parses the end of a range. */
+    static PendingRangeBound takeEnd(Words words) {
+        PendingRangeBound end = take(words, /* missingVersion= */ Long.MAX_VALUE);
+        if (end.isExclusive && end.id.equals(EntryId.MIN)) {
+            throw new RefusedException("ERR invalid end ID for the interval");
+        }
+        return end;
+    }
+
+    private static PendingRangeBound take(Words words, long missingVersion) {
+        if (words.takeKeyword("-")) {
+            return new PendingRangeBound(EntryId.MIN, /* isExclusive= */ false);
+        }
+        if (words.takeKeyword("+")) {
+            return new PendingRangeBound(EntryId.MAX, /* isExclusive= */ false);
+        }
+        String text = new String(Objects.requireNonNullElse(words.peekWord(), new byte[0]), UTF_8);
+        boolean isExclusive = text.startsWith("(");
+        EntryId id =
+                EntryId.parse(text.substring(isExclusive ? 1 : 0).getBytes(UTF_8), missingVersion);
+        if (id == null) {
+            throw EntryId.invalid();
+        }
+        words.skip();
+        return new PendingRangeBound(id, isExclusive);
+    }
+
+    /** Returns the first version of a range that starts at this bound. */
+    long first(StoredStream stream, PendingList list) throws IOException {
+        return resolve(stream, list, /* isAfter= */ isExclusive);
+    }
+
+    /** Returns the exclusive end version of a range that ends at this bound. */
+    long end(StoredStream stream, PendingList list) throws IOException {
+        return resolve(stream, list, /* isAfter= */ !isExclusive);
+    }
+
+    /**
+     * Maps the id to a version. Checks the pending list first, since it is in memory and includes
+     * trimmed entries.
+     */
+    private long resolve(StoredStream stream, PendingList list, boolean isAfter)
+            throws IOException {
+        if (id.equals(EntryId.MIN) || id.equals(EntryId.MAX)) {
+            return id.version();
+        }
+        if (list.find(new Entry(id.millis(), id.version())) != null) {
+            return isAfter ? id.version() + 1 : id.version();
+        }
+        EntryPosition positions = positionsIn(stream);
+        if (list.find(new Entry(id.millis(), id.version() - 1)) != null && !positions.has(id)) {
+            return id.version();
+        }
+        return isAfter ? positions.after(id) : positions.from(id);
+    }
+
+    static EntryPosition positionsIn(StoredStream stream) {
+        return new EntryPosition(stream.reader(), stream.id(), stream.key(), stream.watermark());
+    }
+}

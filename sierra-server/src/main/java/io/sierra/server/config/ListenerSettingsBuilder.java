@@ -1,0 +1,99 @@
+package io.sierra.server.config;
+
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Builds and validates the settings of the client, TLS and admin listeners. */
+final class ListenerSettingsBuilder {
+    /**
+     * Default offset of the admin port from the client port. Servers on one machine thus get
+     * distinct admin ports, in a range that is rarely used.
+     */
+    private static final int ADMIN_PORT_OFFSET = 10_000;
+
+    private static final int LAST_PORT = 65_535;
+
+    private final OptionValues values;
+    private final Host host;
+
+    ListenerSettingsBuilder(OptionValues values, Host host) {
+        this.values = values;
+        this.host = host;
+    }
+
+    /** Reports settings that contradict each other. */
+    void check() {
+        Optional<HostAndPort> plain = values.get(Options.NETWORK_CLIENT_ADDRESS);
+        Optional<HostAndPort> tls = values.get(Options.NETWORK_TLS_ADDRESS);
+        if (plain.isEmpty() && tls.isEmpty()) {
+            values.problem(
+                    Options.NETWORK_CLIENT_ADDRESS,
+                    "no client listener is enabled: set network.client_address or"
+                            + " network.tls_address");
+        }
+        if (tls.isPresent() && tls.equals(plain) && tls.get().port() != 0) {
+            values.problem(
+                    Options.NETWORK_TLS_ADDRESS,
+                    "must differ from network.client_address; to accept only TLS, set"
+                            + " network.client_address to \"off\"");
+        }
+        if (tls.isPresent() && values.get(Options.TLS_CERTIFICATE).isEmpty()) {
+            values.problem(
+                    Options.TLS_CERTIFICATE,
+                    "must be set to a certificate file when network.tls_address is set");
+        }
+    }
+
+    /** Returns the plain client address, or else the TLS address. */
+    HostAndPort clients() {
+        return values.get(Options.NETWORK_CLIENT_ADDRESS)
+                .or(() -> values.get(Options.NETWORK_TLS_ADDRESS))
+                .orElseThrow();
+    }
+
+    Settings.Admin admin() {
+        Set<String> names =
+                values.get(Options.NETWORK_ADMIN_NAMES).stream()
+                        .map(name -> name.toLowerCase(Locale.ROOT))
+                        .collect(Collectors.toSet());
+        return values.get(Options.NETWORK_ADMIN_ADDRESS)
+                .map(chosen -> new Settings.Admin(chosen.orElse(null), /* isChosen= */ true, names))
+                .orElseGet(() ->
+                        new Settings.Admin(defaultAdminAddress(), /* isChosen= */ false, names));
+    }
+
+    /** Returns the default admin address, on loopback; null if the client port is 0. */
+    private @Nullable HostAndPort defaultAdminAddress() {
+        int port = clients().port();
+        return port == 0
+                ? null
+                : new HostAndPort(
+                        "127.0.0.1",
+                        port + ADMIN_PORT_OFFSET <= LAST_PORT
+                                ? port + ADMIN_PORT_OFFSET
+                                : port - ADMIN_PORT_OFFSET);
+    }
+
+    /** Returns the TLS settings, or null if TLS is off. */
+    Settings.@Nullable Tls tls() {
+        HostAndPort address = values.get(Options.NETWORK_TLS_ADDRESS).orElse(null);
+        Path certificate = file(Options.TLS_CERTIFICATE);
+        return address == null || certificate == null
+                ? null
+                : new Settings.Tls(
+                        address,
+                        values.get(Options.NETWORK_CLIENT_ADDRESS).isEmpty(),
+                        certificate,
+                        file(Options.TLS_KEY),
+                        file(Options.TLS_PASSWORD_FILE),
+                        file(Options.TLS_CLIENT_AUTHORITIES));
+    }
+
+    private @Nullable Path file(Option<Optional<Path>> option) {
+        return values.get(option).map(host.workingDirectory()::resolve).orElse(null);
+    }
+}

@@ -1,0 +1,349 @@
+package io.sierra.server.groups;
+
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.Group.Timeout;
+import io.sierra.server.groups.GroupMember.Wait;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages this node's members of one consumer group. There is no central coordinator: each node
+ * updates the state in the group's stream for its own members, and for the members of nodes that
+ * are unreachable or down.
+ *
+ * <p>One thread owns this object and may block on the store. Other threads use the non-blocking
+ * methods, which post to a mailbox.
+ */
+final class LocalGroupCoordinator {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalGroupCoordinator.class);
+
+    /** The poll interval, which bounds how long a replicated change goes unnoticed. */
+    private static final long POLL_INTERVAL_MILLIS = 100;
+
+    /**
+     * Interval between checkpoints. Events acknowledged since then are redelivered after a crash.
+     */
+    private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** How long a node may be unreachable before its members are removed. */
+    private static final long NODE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final GroupStream stream;
+    private final MemberLiveness liveness;
+    private final MemberTimeoutDetector timeout;
+
+    /**
+     * Requests from other threads, a few per member. Each triggers an immediate {@link #reconcile}.
+     */
+    private final BlockingQueue<Message> mailbox = new LinkedBlockingQueue<>();
+
+    private final Map<UUID, GroupMember> members = new LinkedHashMap<>();
+
+    /** Members that have ended but may still be in the stored state. */
+    private final Map<UUID, GroupMember> leaving = new HashMap<>();
+
+    /** Members whose checkpoints must be stored. */
+    private final Set<GroupMember> moved = new HashSet<>();
+
+    /** Members that the last change removed after a timeout, with their client names. */
+    private final Map<GroupMember, String> timedOut = new HashMap<>();
+
+    /** For each member on an unreachable node, when the node was first found unreachable. */
+    private final Map<UUID, Long> unreachableSince = new HashMap<>();
+
+    /** Streams that this node tried to park; each is logged once the stored state confirms it. */
+    private final Set<AsideStream> unlogged = new HashSet<>();
+
+    private long savedAt = System.nanoTime();
+    private boolean hasWarned;
+
+    LocalGroupCoordinator(GroupStream stream, MemberLiveness liveness, Duration memberTimeout) {
+        this.timeout = new MemberTimeoutDetector(memberTimeout, System.nanoTime());
+        this.stream = stream;
+        this.liveness = liveness;
+    }
+
+    private sealed interface Message {
+        record Join(GroupMember member, Groups.Start start, CompletableFuture<Void> done)
+                implements Message {}
+
+        record Leave(GroupMember member) implements Message {}
+
+        record Reconcile() implements Message {}
+    }
+
+    /** Queues a {@link #join}, whose outcome completes {@code done}. Never blocks. */
+    void joinSoon(GroupMember member, Groups.Start start, CompletableFuture<Void> done) {
+        mailbox.add(new Message.Join(member, start, done));
+    }
+
+    /** Queues the removal of a member for the next {@link #reconcile}. Never blocks. */
+    void leave(GroupMember member) {
+        mailbox.add(new Message.Leave(member));
+    }
+
+    /** Triggers an immediate {@link #reconcile}. Never blocks. */
+    void reconcileSoon() {
+        mailbox.add(new Message.Reconcile());
+    }
+
+    /** Waits for a message or for the poll interval to pass. */
+    void awaitWork() throws InterruptedException {
+        Message first = mailbox.poll(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        if (first != null) {
+            onMessage(first);
+        }
+    }
+
+    private void onMessage(Message message) {
+        switch (message) {
+            case Message.Join(var member, var start, var done) -> {
+                try {
+                    join(member, start);
+                    done.complete(null);
+                } catch (GroupException | IOException | RuntimeException | Error e) {
+                    done.completeExceptionally(e);
+                }
+            }
+            case Message.Leave(var member) -> leaving.put(member.id(), member);
+            case Message.Reconcile() -> {}
+        }
+    }
+
+    /** Rejects the queued joins. Called when the group's thread ends. */
+    void abandon() {
+        for (Message message : mailbox) {
+            if (message instanceof Message.Join join) {
+                join.done().completeExceptionally(new GroupException(new Failure.ShuttingDown()));
+            }
+        }
+    }
+
+    /** Adds a member, which receives its partitions at the next {@link #reconcile}. */
+    void join(GroupMember member, Groups.Start start) throws GroupException, IOException {
+        leaving.put(member.id(), member); // a failed append may still have been stored
+        stream.awaitLatest();
+        stream.createOrChange(known -> {
+            Group group =
+                    known == null
+                            ? Group.startingAt(
+                                    start.positions(), member.filter(), stream.nextVersion())
+                            : known.without(this::isDeparted);
+            if (!group.admits(member.filter())) {
+                throw new GroupException(
+                        "ERR all members of a consumer group must use the same NAMES and"
+                                + " STREAMPREFIX; this group uses "
+                                + group.filter());
+            }
+            return group.with(liveness.stateOf(member), member.filter());
+        });
+        members.put(member.id(), member);
+        leaving.remove(member.id());
+    }
+
+    /** Returns true if there are no local members, unstored departures or queued messages. */
+    boolean isIdle() {
+        return mailbox.isEmpty() && members.isEmpty() && leaving.isEmpty();
+    }
+
+    /** Processes messages, updates the stored state, and sends members their assignments. */
+    void reconcile() {
+        List<Message> messages = new ArrayList<>();
+        mailbox.drainTo(messages);
+        messages.forEach(this::onMessage);
+        List<GroupMember> ended = List.copyOf(leaving.values());
+        ended.forEach(member -> members.remove(member.id()));
+        if (members.isEmpty() && ended.isEmpty()) {
+            return;
+        }
+        timeout.setTime(System.nanoTime());
+        collectCheckpoints();
+        if (tryChange(group -> changed(group, ended))) {
+            ended.forEach(member -> leaving.remove(member.id()));
+            moved.clear();
+            logParked(stream.group());
+            notifyMembers(stream.group());
+        }
+    }
+
+    private void logParked(@Nullable Group group) {
+        if (group != null && !unlogged.isEmpty()) {
+            unlogged.retainAll(group.waiting());
+            for (AsideStream aside : unlogged) {
+                LOG.warn(
+                        "{}: {} members ended without acknowledging version {} of stream {}; this"
+                            + " event and the later events of the stream are parked until EGROUP"
+                            + " RETRY or SKIP",
+                        stream.streamId(),
+                        group.maxDeliveries(),
+                        aside.version(),
+                        aside.id());
+            }
+        }
+        unlogged.clear();
+    }
+
+    private void collectCheckpoints() {
+        long now = System.nanoTime();
+        if (now - savedAt >= CHECKPOINT_INTERVAL_NANOS) {
+            savedAt = now;
+            members.values().stream().filter(GroupMember::takeMoved).forEach(moved::add);
+        }
+    }
+
+    private Group changed(Group group, List<GroupMember> ended) {
+        long generation = group.generation();
+        Group next = group;
+        timedOut.clear();
+        for (GroupMember member : ended) {
+            next = withDepartureOf(member, next);
+        }
+        next = next.without(this::isDeparted);
+        for (GroupMember member : members.values()) {
+            // Rejoin if other nodes removed the member while this node was unreachable.
+            if (!next.has(member.id()) && next.admits(member.filter())) {
+                next = next.with(liveness.stateOf(member), member.filter());
+            }
+            if (moved.contains(member)) {
+                next = withPositionsOf(member, next);
+            }
+            Map<Integer, Long> givenUp =
+                    ofThisRound(member, next, () -> member.givenUp(generation));
+            next = givenUp.isEmpty() ? next : next.handedOver(member.id(), givenUp);
+            next = withHealthOf(member, next);
+        }
+        return next;
+    }
+
+    private static Group withPositionsOf(GroupMember member, Group group) {
+        return group.moved(
+                member.id(),
+                ofThisRound(member, group, () -> member.positions(group.generation())));
+    }
+
+    /** Records a departing member's checkpoints and unacknowledged events. */
+    private Group withDepartureOf(GroupMember member, Group group) {
+        Map<Integer, Long> rounds = member.rounds();
+        Group next = withPositionsOf(member, group);
+        Unacknowledged events = member.unacknowledged(group.generation());
+        Unacknowledged current =
+                new Unacknowledged(ofRounds(rounds, group, events.ends()), events.only());
+        next = next.suspecting(member.id(), current, System.currentTimeMillis());
+        List<AsideStream> before = group.waiting();
+        next.waiting().stream().filter(parked -> !before.contains(parked)).forEach(unlogged::add);
+        return next;
+    }
+
+    /**
+     * Returns a member's checkpoints in the current round. Reads the rounds first, because a member
+     * can enter the group's round concurrently, but cannot leave it.
+     */
+    private static Map<Integer, Long> ofThisRound(
+            GroupMember member, Group group, Supplier<Map<Integer, Long>> positions) {
+        Map<Integer, Long> rounds = member.rounds();
+        return ofRounds(rounds, group, positions.get());
+    }
+
+    /** Keeps only the partitions in which the member's round equals the group's round. */
+    private static Map<Integer, Long> ofRounds(
+            Map<Integer, Long> rounds, Group group, Map<Integer, Long> positions) {
+        Map<Integer, Long> current = new HashMap<>(positions);
+        current.keySet()
+                .removeIf(id ->
+                        rounds.getOrDefault(id, 0L) != group.partitions().get(id).aside().round());
+        return current;
+    }
+
+    /**
+     * Records a member's stall or read failures, or removes the member after a timeout. The last
+     * member is never removed, since no other could take over. Two nodes cannot remove the last two
+     * members concurrently, because only one of their changes is stored.
+     */
+    private Group withHealthOf(GroupMember member, Group group) {
+        Member known = group.memberOf(member.id());
+        if (known == null) {
+            return group;
+        }
+        Wait wait = member.currentWait();
+        if (wait != null && timeout.hasExpired(wait) && group.members().size() > 1) {
+            timedOut.put(member, wait.client());
+            return withDepartureOf(member, group)
+                    .timedOut(member.id(), new Timeout(wait.client(), System.currentTimeMillis()));
+        }
+        return group.updated(known.with(timeout.hangOf(wait), member.unreadable()));
+    }
+
+    private void notifyMembers(@Nullable Group group) {
+        for (GroupMember member : List.copyOf(members.values())) {
+            if (group != null && group.has(member.id())) {
+                member.assign(
+                        group.partitionsOf(member.id()), group.generation(), group.partitions());
+                member.giveUp(group.partitionsToRelease(member.id()));
+            } else if (group != null && timedOut.containsKey(member)) {
+                LOG.warn(
+                        "{}: member {} timed out after {} ms without an acknowledgement or command;"
+                                + " its events are reassigned to the other members",
+                        stream.streamId(),
+                        timedOut.get(member),
+                        timeout.length().toMillis());
+                members.remove(member.id());
+                member.timeOut(timeout.length());
+            } else {
+                members.remove(member.id());
+                member.exclude();
+            }
+        }
+        unreachableSince.keySet().removeIf(member -> group == null || !group.has(member));
+    }
+
+    /**
+     * Stores a change; returns false after a failure, which the next {@link #reconcile} retries.
+     */
+    private boolean tryChange(UnaryOperator<Group> change) {
+        try {
+            stream.change(change);
+            hasWarned = false;
+            return true;
+        } catch (GroupException | IOException | RuntimeException e) {
+            if (!hasWarned) {
+                LOG.warn(
+                        "cannot update the consumer group state in {}: {}",
+                        stream.streamId(),
+                        e.getMessage());
+            }
+            hasWarned = true;
+        }
+        return false;
+    }
+
+    private boolean isDeparted(Member member) {
+        if (liveness.isHere(member)) {
+            return !members.containsKey(member.id());
+        }
+        if (liveness.isUp(member)) {
+            unreachableSince.remove(member.id());
+            return false;
+        }
+        long now = System.nanoTime();
+        @Nullable Long since = unreachableSince.putIfAbsent(member.id(), now);
+        return since != null && now - since > NODE_TIMEOUT_NANOS;
+    }
+}

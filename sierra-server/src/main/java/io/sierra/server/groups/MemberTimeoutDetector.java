@@ -1,0 +1,64 @@
+package io.sierra.server.groups;
+
+import io.sierra.server.groups.Group.Hang;
+import io.sierra.server.groups.GroupMember.Wait;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Detects group members that have stalled or timed out. Not thread-safe. */
+final class MemberTimeoutDetector {
+    /**
+     * A longer gap between checks suggests that this process was paused, so that clients' commands
+     * may still be unread.
+     */
+    private static final long PROCESS_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final Duration timeout;
+    private long nowNanos;
+
+    /** When the last process pause ended. Silence before this time does not count. */
+    private long resumedNanos;
+
+    /**
+     * Creates a detector.
+     *
+     * @param timeout zero for no timeout
+     */
+    MemberTimeoutDetector(Duration timeout, long nowNanos) {
+        this.timeout = timeout;
+        this.nowNanos = nowNanos;
+        this.resumedNanos = nowNanos;
+    }
+
+    Duration length() {
+        return timeout;
+    }
+
+    /** Sets the current time for the following checks. */
+    void setTime(long newNanos) {
+        if (newNanos - nowNanos > PROCESS_PAUSE_NANOS) {
+            resumedNanos = newNanos;
+        }
+        nowNanos = newNanos;
+    }
+
+    /**
+     * Returns true if a client with unacknowledged events has been silent for the whole timeout.
+     */
+    boolean hasExpired(Wait wait) {
+        long silenceNanos = Math.min(nowNanos - wait.heardNanos(), nowNanos - resumedNanos);
+        return !timeout.isZero() && silenceNanos >= timeout.toNanos();
+    }
+
+    /**
+     * Returns a stall if the client has acknowledged nothing for too long, even if it sends other
+     * commands; otherwise null.
+     */
+    @Nullable Hang hangOf(@Nullable Wait wait) {
+        Duration limit = timeout.isZero() ? Groups.DEFAULT_MEMBER_TIMEOUT : timeout;
+        return wait == null || nowNanos - wait.sinceNanos() < limit.toNanos()
+                ? null
+                : new Hang(wait.client(), wait.sinceMillis());
+    }
+}

@@ -1,0 +1,94 @@
+package io.sierra.server.retention;
+
+import io.sierra.cluster.Node;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Holds the trims that clients have requested for streams under an {@code ASKED} policy. Only the
+ * latest request per stream is kept, and only in memory, because the next append repeats the
+ * request.
+ */
+final class DeferredTrimQueue {
+    /** Maximum number of streams with a queued request. Further requests are dropped. */
+    private static final int MAX_WAITING = 20_000;
+
+    private final Node node;
+    private final PolicyStore policyStore;
+    private final TombstoneWriter tombstoneWriter;
+    private final TrimPlanner trimPlanner;
+    private final Map<KeyedStream, Retention.Wish> waiting = new ConcurrentHashMap<>();
+
+    /** The streams left in this round. The pause between rounds lets requests coalesce. */
+    private Iterator<KeyedStream> round = Collections.emptyIterator();
+
+    DeferredTrimQueue(
+            Node node,
+            PolicyStore policyStore,
+            TombstoneWriter tombstoneWriter,
+            TrimPlanner trimPlanner) {
+        this.node = node;
+        this.policyStore = policyStore;
+        this.tombstoneWriter = tombstoneWriter;
+        this.trimPlanner = trimPlanner;
+    }
+
+    /** Queues a trim request. Thread-safe; never blocks. */
+    void add(KeyedStream stream, Retention.Wish request) {
+        if (waiting.size() < MAX_WAITING || waiting.containsKey(stream)) {
+            waiting.put(stream, request);
+        }
+    }
+
+    /** Executes one batch of requests; returns true if the round has more. Not thread-safe. */
+    boolean step() throws IOException, RetentionException {
+        if (!round.hasNext()) {
+            round = waiting.keySet().iterator();
+        }
+        Map<KeyedStream, Retention.Wish> taken = new HashMap<>();
+        for (int i = 0; i < TombstoneWriter.BATCH && round.hasNext(); i++) {
+            KeyedStream stream = round.next();
+            if (tombstoneWriter.hasCapacity(trimPlanner.partitionOf(stream))) {
+                taken.put(stream, Objects.requireNonNull(waiting.get(stream)));
+            }
+        }
+        PolicySet rules =
+                policyStore.rules(); // read last, so no request is newer than the policies
+        List<TombstoneWriter.Tombstone> found = new ArrayList<>();
+        trimPlanner.beginBatch();
+        FailureCollector failures = new FailureCollector();
+        taken.forEach((stream, request) -> {
+            var _ = failures.attempt(() -> addTombstone(rules, stream, request, found));
+        });
+        if (tombstoneWriter.write(rules, found)) {
+            taken.forEach(waiting::remove);
+        }
+        return round.hasNext() || failures.throwIfAny();
+    }
+
+    private boolean addTombstone(
+            PolicySet rules,
+            KeyedStream stream,
+            Retention.Wish request,
+            List<TombstoneWriter.Tombstone> found)
+            throws IOException, RetentionException {
+        Rule rule = rules.of(stream.id());
+        if (rule == null
+                || rule.keep() != Rule.Keep.ASKED
+                || !PolicyScope.includes(node, rules, rule, stream)) {
+            return false;
+        }
+        long before = Math.max(0, request.firstToKeep());
+        long kept = Math.max(0, trimPlanner.nextVersion(stream) - before);
+        TombstoneWriter.Tombstone tombstone =
+                trimPlanner.before(rule, stream, before, Rule.excessOf(kept));
+        return tombstone != null && found.add(tombstone);
+    }
+}

@@ -1,0 +1,78 @@
+package io.sierra.server.retention;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.OwnStreams;
+import io.sierra.server.groups.PositionStreams;
+import io.sierra.storage.read.ListedStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Trims the {@code $group-} streams, of which only the newest state is read. Not thread-safe. */
+final class GroupStreamTrimmer {
+    /** Minimum number of states per tombstone. A busy group stores this many in ten minutes. */
+    static final int MIN_TRIMMED_STATES = 120;
+
+    private static final int STEP_STREAMS = 100;
+
+    private final Node node;
+    private final TombstoneWriter tombstoneWriter;
+    private final TrimPlanner trimPlanner;
+    private final long intervalNanos;
+    private @Nullable StreamCursor pass;
+    private long dueNanos = System.nanoTime();
+
+    /**
+     * Creates a trimmer whose first pass over all groups is due immediately.
+     *
+     * @param interval the time between passes
+     */
+    GroupStreamTrimmer(
+            Node node,
+            TombstoneWriter tombstoneWriter,
+            TrimPlanner trimPlanner,
+            Duration interval) {
+        this.node = node;
+        this.tombstoneWriter = tombstoneWriter;
+        this.trimPlanner = trimPlanner;
+        this.intervalNanos = interval.toNanos();
+    }
+
+    /** Processes one page of groups if a pass is due; returns true if more pages remain. */
+    boolean step(PolicySet rules) throws IOException, RetentionException {
+        StreamCursor pages = pass;
+        if (pages == null) {
+            if (System.nanoTime() - dueNanos < 0) {
+                return false;
+            }
+            dueNanos = System.nanoTime() + intervalNanos;
+            pages = new StreamCursor(node, OwnStreams.GROUP_PREFIX, this::canTrim);
+        }
+        pass = null; // after a failure, the next pass starts from the beginning
+        List<TombstoneWriter.Tombstone> found = new ArrayList<>();
+        for (ListedStream listed : pages.next(STEP_STREAMS)) {
+            KeyedStream stream = KeyedStream.of(listed);
+            if (listed.events() > MIN_TRIMMED_STATES
+                    && OwnStreams.isOwnKey(stream.id(), stream.key())) {
+                long end = PositionStreams.outdatedEnd(node, stream.id());
+                TombstoneWriter.Tombstone tombstone =
+                        trimPlanner.before(/* rule= */ null, stream, end, MIN_TRIMMED_STATES);
+                if (tombstone != null) {
+                    found.add(tombstone);
+                }
+            }
+        }
+        if (tombstoneWriter.write(rules, found) && pages.hasMore()) {
+            pass = pages;
+        }
+        return pass != null;
+    }
+
+    private boolean canTrim(int partitionId) {
+        return node.leads(partitionId)
+                && node.failureOf(partitionId) == null
+                && tombstoneWriter.hasCapacity(partitionId);
+    }
+}

@@ -1,0 +1,136 @@
+package io.sierra.server.retention;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.protocol.id.StreamId;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All retention policies of a store at one time. The longest pattern that matches a stream applies.
+ * A snapshot stream follows the policy of its base stream, unless a policy names it itself; see
+ * also {@link PolicyScope}.
+ */
+final class PolicySet {
+
+    /** Limits the policies, since each event is matched against all and each change stores all. */
+    static final int MAX_POLICIES = 256;
+
+    /** An exact name precedes a prefix of the same length, and both precede an inherited name. */
+    private static final Comparator<Match> LONGEST_FIRST =
+            Comparator.comparingInt((Match match) -> -match.name.length)
+                    .thenComparing(match -> match.isInherited)
+                    .thenComparing(match -> match.rule.isPrefix());
+
+    static final PolicySet NONE = new PolicySet(List.of());
+
+    private final List<Rule> rules;
+
+    private final Match[] matches;
+
+    /** A name or prefix in UTF-8, and the policy of the streams that it matches. */
+    private static final class Match {
+        final Rule rule;
+        final String pattern;
+        final byte[] name;
+
+        /** True if this match is the snapshot stream of the stream that the policy names. */
+        final boolean isInherited;
+
+        Match(Rule rule, @Nullable StreamId snapshots) {
+            this.rule = rule;
+            this.isInherited = snapshots != null;
+            this.pattern = snapshots == null ? rule.pattern() : snapshots.toString();
+            this.name = snapshots == null ? rule.name().getBytes(UTF_8) : snapshots.utf8();
+        }
+
+        boolean startsWith(byte[] prefix) {
+            return name.length >= prefix.length
+                    && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
+        }
+    }
+
+    PolicySet(Collection<Rule> rules) {
+        this.rules = rules.stream().sorted(Comparator.comparing(Rule::pattern)).toList();
+        List<Match> found = new ArrayList<>();
+        for (Rule rule : this.rules) {
+            found.add(new Match(rule, /* snapshots= */ null));
+            StreamId snapshots = rule.snapshots();
+            if (snapshots != null) {
+                found.add(new Match(rule, snapshots));
+            }
+        }
+        this.matches = found.stream().sorted(LONGEST_FIRST).toArray(Match[]::new);
+    }
+
+    /** Returns the policies sorted by pattern. */
+    List<Rule> all() {
+        return rules;
+    }
+
+    List<Rule> ofKind(Rule.Keep keep) {
+        return rules.stream().filter(rule -> rule.keep() == keep).toList();
+    }
+
+    /** The policy with exactly this pattern; null if there is none. */
+    @Nullable Rule find(String pattern) {
+        return rules.stream().filter(rule -> rule.pattern().equals(pattern)).findAny().orElse(null);
+    }
+
+    PolicySet with(Rule rule) {
+        return new PolicySet(
+                Stream.concat(without(rule.pattern()).rules.stream(), Stream.of(rule)).toList());
+    }
+
+    PolicySet without(String pattern) {
+        return new PolicySet(
+                rules.stream().filter(rule -> !rule.pattern().equals(pattern)).toList());
+    }
+
+    /** Returns the policy that applies to a stream, or null. */
+    @Nullable Rule of(StreamId stream) {
+        return of(stream.utf8(), stream.lengthBytes());
+    }
+
+    /** Returns the policy for the stream named by the first {@code length} bytes, or null. */
+    @Nullable Rule of(byte[] streamId, int length) {
+        if (streamId[0] == '$') {
+            return null;
+        }
+        for (Match match : matches) {
+            int end = match.name.length;
+            if (end <= length
+                    && Arrays.equals(match.name, 0, end, streamId, 0, end)
+                    && (end == length || match.rule.isPrefix())) {
+                return match.rule;
+            }
+        }
+        return null;
+    }
+
+    /** Returns the patterns under the prefix of {@code outer} that belong to other policies. */
+    List<String> within(Rule outer) {
+        byte[] prefix = outer.name().getBytes(UTF_8);
+        return Arrays.stream(matches)
+                .filter(match -> !match.rule.equals(outer) && match.startsWith(prefix))
+                .filter(match ->
+                        !match.isInherited || match.rule.equals(of(match.name, match.name.length)))
+                .map(match -> match.pattern)
+                .toList();
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof PolicySet that && rules.equals(that.rules);
+    }
+
+    @Override
+    public int hashCode() {
+        return rules.hashCode();
+    }
+}

@@ -1,0 +1,75 @@
+package io.sierra.server.retention;
+
+import io.sierra.cluster.Node;
+import io.sierra.server.retention.internal.PolicyVisibility;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ListedStream;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/** Estimates the oldest event of a retention policy, with bounded work because a client waits. */
+final class RetentionEstimator {
+    /** Maximum number of streams whose first event is read. */
+    private static final int MAX_READ = 1_000;
+
+    private static final int MAX_LISTED_STREAMS = 1_000_000;
+
+    private RetentionEstimator() {}
+
+    /**
+     * Returns the earliest timestamp among the first events of a policy's visible streams. A read
+     * failure gives an empty result, because the policies must still be listed.
+     */
+    static OptionalLong oldestMillis(
+            Node node, PolicySet rules, Rule rule, PolicyVisibility visibility) {
+        try {
+            return readOldest(node, rules, rule, visibility);
+        } catch (IOException _) {
+            return OptionalLong.empty();
+        }
+    }
+
+    private static OptionalLong readOldest(
+            Node node, PolicySet rules, Rule rule, PolicyVisibility visibility) throws IOException {
+        long oldest = Long.MAX_VALUE;
+        StreamCursor pages = StreamCursor.of(node, rule, id -> node.failureOf(id) == null);
+        int read = 0;
+        int listed = 0;
+        do {
+            for (ListedStream stream : pages.next(MAX_READ)) {
+                if (read < MAX_READ
+                        && visibility.sees(stream.streamId())
+                        && PolicyScope.includes(node, rules, rule, KeyedStream.of(stream))) {
+                    read++;
+                    OptionalLong first = millisFrom(node, stream, /* version= */ 0);
+                    oldest = Math.min(oldest, first.orElse(Long.MAX_VALUE));
+                }
+            }
+            listed += MAX_READ;
+        } while (pages.hasMore() && read < MAX_READ && listed < MAX_LISTED_STREAMS);
+        return oldest == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(oldest);
+    }
+
+    /** Returns the timestamp of a stream's first event at or after {@code version}, if any. */
+    static OptionalLong millisFrom(Node node, ListedStream stream, long version)
+            throws IOException {
+        EventReader reader = node.reader();
+        OptionalLong[] millis = {OptionalLong.empty()};
+        var _ =
+                reader.scanStream(
+                        stream.streamId(),
+                        stream.partitionKey(),
+                        version,
+                        Long.MAX_VALUE,
+                        /* count= */ 1,
+                        reader.watermark(stream.partitionId()),
+                        event -> {
+                            millis[0] =
+                                    OptionalLong.of(
+                                            TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()));
+                            return false;
+                        });
+        return millis[0];
+    }
+}

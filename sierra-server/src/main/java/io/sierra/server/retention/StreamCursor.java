@@ -1,0 +1,103 @@
+package io.sierra.server.retention;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.StreamPage;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Pages through the streams of a prefix or a policy. Not thread-safe. */
+final class StreamCursor {
+    private final Node node;
+    private final IntPredicate partitions;
+
+    /** The only names to list, all on one page; empty to list every stream with the prefix. */
+    private final List<StreamId> names;
+
+    private @Nullable StreamRange remaining;
+    private StreamPage page = StreamPage.EMPTY;
+
+    /**
+     * Creates a cursor before the first stream.
+     *
+     * @param partitions selects the partitions to list; evaluated for each page
+     */
+    StreamCursor(Node node, String prefix, IntPredicate partitions) {
+        this(node, prefix, List.of(), partitions);
+    }
+
+    private StreamCursor(Node node, String prefix, List<StreamId> names, IntPredicate partitions) {
+        this.node = node;
+        this.names = names;
+        this.partitions = partitions;
+        this.remaining = new StreamRange(prefix.getBytes(UTF_8), new byte[0]);
+    }
+
+    /** Lists the streams with a policy's prefix, or the named stream and its snapshot stream. */
+    static StreamCursor of(Node node, Rule policy, IntPredicate partitions) {
+        List<StreamId> names =
+                policy.isPrefix()
+                        ? List.of()
+                        : Stream.concat(
+                                        Stream.of(StreamId.of(policy.name())),
+                                        Stream.ofNullable(policy.snapshots()))
+                                .toList();
+        return new StreamCursor(node, policy.name(), names, partitions);
+    }
+
+    /** Returns the watermark of each selected partition, and 0 for every other partition. */
+    static long[] watermarks(Node node, IntPredicate partitions) {
+        return IntStream.range(0, node.partitioning().partitionCount())
+                .mapToLong(id -> partitions.test(id) ? node.reader().watermark(id) : 0)
+                .toArray();
+    }
+
+    boolean hasMore() {
+        return remaining != null;
+    }
+
+    /** Returns the next page without consuming it; {@link #advance} consumes it. */
+    List<ListedStream> peek(int count) throws IOException {
+        long[] watermarks = watermarks(node, partitions);
+        page =
+                names.isEmpty()
+                        ? node.reader()
+                                .listStreams(Objects.requireNonNull(remaining), count, watermarks)
+                        : listNames(watermarks);
+        return page.streams();
+    }
+
+    private StreamPage listNames(long[] watermarks) throws IOException {
+        List<ListedStream> found = new ArrayList<>();
+        for (StreamId name : names) {
+            // A name sorts first among all names that have it as a prefix.
+            StreamRange range = new StreamRange(name.utf8(), new byte[0]);
+            node.reader().listStreams(range, /* count= */ 1, watermarks).streams().stream()
+                    .filter(stream -> stream.streamId().equals(name))
+                    .forEach(found::add);
+        }
+        return new StreamPage(found, Optional.empty());
+    }
+
+    void advance() {
+        StreamRange range = Objects.requireNonNull(remaining);
+        remaining = page.goesOnAfter().map(name -> range.after(name.utf8())).orElse(null);
+    }
+
+    List<ListedStream> next(int count) throws IOException {
+        List<ListedStream> streams = peek(count);
+        advance();
+        return streams;
+    }
+}

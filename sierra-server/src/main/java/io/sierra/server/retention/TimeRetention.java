@@ -1,0 +1,420 @@
+package io.sierra.server.retention;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PendingStreams;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.groups.SetAsideStreams;
+import io.sierra.storage.age.SegmentAges;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Applies the {@code DAYS} policies to the partitions that this node leads. Once a day, it writes
+ * one prefix tombstone for each policy and partition that has old events. The tombstone exempts
+ * streams that consumer groups may need; those streams are trimmed individually. Not thread-safe.
+ */
+final class TimeRetention {
+    /** Interval between a policy's tombstones: just under a day, because checks run late. */
+    private static final long INTERVAL_MILLIS = Duration.ofHours(24).minusMinutes(5).toMillis();
+
+    /** Interval between checks while no segment is old enough. */
+    private static final long CHECK_MILLIS = TimeUnit.MINUTES.toMillis(1);
+
+    /** Events to read between two pauses. */
+    private static final int STEP_EVENTS = 20_000;
+
+    /** Maximum number of streams that one tombstone exempts, or that one batch trims. */
+    private static final int MAX_EXEMPT_STREAMS = 200;
+
+    private static final EventSelection PREFIX_TOMBSTONES =
+            new EventSelection(
+                    Long.MIN_VALUE,
+                    Long.MAX_VALUE,
+                    List.of(Expiry.Prefix.EVENT_NAME.getBytes(UTF_8)));
+
+    private final Node node;
+    private final SegmentAges ages;
+    private final TombstoneWriter tombstoneWriter;
+    private final TrimPlanner trimPlanner;
+    private final BooleanSupplier throttle;
+    private final byte[] name = new byte[StreamId.MAX_LENGTH_BYTES];
+    private final Map<PolicyPartition, Long> dueMillis = new HashMap<>();
+    private final Map<PolicyPartition, ExpiredRange> expiredRanges = new HashMap<>();
+
+    private record PolicyPartition(Rule rule, int partitionId) {}
+
+    /**
+     * The range that earlier tombstones have expired: before sequence {@code end}, the partition
+     * has no event with the policy's prefix, apart from the streams in {@code except}.
+     *
+     * @param latestMillis latest timestamp among the removed events
+     */
+    private record ExpiredRange(long end, List<String> except, long latestMillis) {
+        static final ExpiredRange NOTHING = new ExpiredRange(0, List.of(), TrimDetails.UNKNOWN);
+
+        /** Returns the first sequence that a new tombstone with the given exemptions must cover. */
+        long endFor(List<String> newExemptions) {
+            return new HashSet<>(newExemptions).containsAll(except) ? end : 0;
+        }
+    }
+
+    /**
+     * Creates the task.
+     *
+     * @param throttle pauses during long work; returns false if the task must stop
+     */
+    TimeRetention(
+            Node node,
+            SegmentAges ages,
+            TombstoneWriter tombstoneWriter,
+            TrimPlanner trimPlanner,
+            BooleanSupplier throttle) {
+        this.node = node;
+        this.ages = ages;
+        this.tombstoneWriter = tombstoneWriter;
+        this.trimPlanner = trimPlanner;
+        this.throttle = throttle;
+    }
+
+    /** Checks the clock and writes the tombstones that are due. */
+    boolean step(PolicySet rules) throws IOException, RetentionException {
+        List<Rule> byDays = rules.ofKind(Rule.Keep.DAYS);
+        dueMillis.keySet().removeIf(task -> !byDays.contains(task.rule));
+        expiredRanges.keySet().removeIf(task -> !byDays.contains(task.rule));
+        if (byDays.isEmpty()) {
+            ages.watch().pause();
+            return false;
+        }
+        long now = ages.look();
+        if (ages.watch().jumpMillis() != 0) {
+            dueMillis.clear(); // the due times came from a clock that may be wrong
+            return false;
+        }
+        FailureCollector failures = new FailureCollector();
+        for (Rule rule : byDays) {
+            for (int id = 0; id < node.partitioning().partitionCount(); id++) {
+                PolicyPartition task = new PolicyPartition(rule, id);
+                if (now >= dueMillis.getOrDefault(task, now)
+                        && node.leads(id)
+                        && node.failureOf(id) == null
+                        && tombstoneWriter.hasCapacity(id)) {
+                    var _ = failures.attempt(() -> applyPolicy(rules, task, now));
+                }
+            }
+        }
+        return failures.throwIfAny();
+    }
+
+    private boolean applyPolicy(PolicySet rules, PolicyPartition task, long nowMillis)
+            throws IOException, RetentionException {
+        pauseOrStop();
+        long end = node.agedEnd(task.partitionId, Duration.ofDays(task.rule.count()));
+        if (end == 0) {
+            dueMillis.put(task, nowMillis + CHECK_MILLIS);
+        } else if (task.rule.isPrefix()
+                ? expirePrefix(rules, task, end)
+                : trimEach(rules, task, end, keyed(streamsOf(task).next(/* count= */ 1)))) {
+            dueMillis.put(task, nowMillis + INTERVAL_MILLIS);
+        }
+        return false;
+    }
+
+    private void pauseOrStop() throws RetentionException {
+        if (!throttle.getAsBoolean()) {
+            throw new RetentionException(new Failure.ShuttingDown());
+        }
+    }
+
+    private StreamCursor streamsOf(PolicyPartition task) {
+        return StreamCursor.of(node, task.rule, id -> id == task.partitionId);
+    }
+
+    /**
+     * Expires the policy's events before sequence {@code end}; returns false if a retry is needed.
+     */
+    private boolean expirePrefix(PolicySet rules, PolicyPartition task, long end)
+            throws IOException, RetentionException {
+        if (!hasStreams(task)) {
+            return true;
+        }
+        List<KeyedStream> grouped = streamsNeededByGroups(task);
+        if (grouped.size() > MAX_EXEMPT_STREAMS
+                || grouped.stream().anyMatch(stream -> stream.id().toString().endsWith("*"))) {
+            return trimAll(rules, task, end); // a tombstone cannot exempt these
+        }
+        List<String> except = new ArrayList<>(rules.within(task.rule));
+        Set<StreamId> exempt = grouped.stream().map(KeyedStream::id).collect(Collectors.toSet());
+        exempt.stream().map(StreamId::toString).sorted().forEach(except::add);
+        ExpiredRange before =
+                expiredRanges.containsKey(task)
+                        ? Objects.requireNonNull(expiredRanges.get(task))
+                        : lastExpiredRange(task);
+        long first = before.endFor(except);
+        ExpiryCandidates expiring = find(rules, task, exempt, first, end);
+        if (expiring.postdated.size() > MAX_EXEMPT_STREAMS) {
+            return trimAll(rules, task, end);
+        }
+        if (!trimEach(rules, task, end, List.copyOf(expiring.postdated))) {
+            return false;
+        }
+        if (!expiring.postdated.isEmpty()) {
+            expiring = find(rules, task, exempt, first, end);
+        }
+        long events = expiring.events;
+        long latestMillis = Math.max(before.latestMillis, expiring.latestMillis);
+        if (events > 0) {
+            NewEvent tombstone =
+                    ExpiryOrders.prefix(
+                            task.partitionId, task.rule.name(), except, first, end, latestMillis);
+            Command.Append append = new Command.Append(Erasure.keyOf(task.partitionId), tombstone);
+            if (!streamsNeededByGroups(task).equals(grouped)
+                    || !write(
+                            rules,
+                            List.of(new TombstoneWriter.Tombstone(task.rule, events, append)))) {
+                return false;
+            }
+        }
+        expiredRanges.put(task, new ExpiredRange(Math.max(first, end), except, latestMillis));
+        return trimEach(rules, task, end, grouped);
+    }
+
+    /**
+     * Returns the policy's streams that a consumer group may need; incomplete if there are many.
+     */
+    private List<KeyedStream> streamsNeededByGroups(PolicyPartition task)
+            throws IOException, RetentionException {
+        Map<StreamId, KeyedStream> streams = new LinkedHashMap<>();
+        for (KeyedStream stream : streamsWithGroups(task)) {
+            streams.put(stream.id(), stream);
+        }
+        for (KeyedStream stream : parkedStreams(task)) {
+            streams.put(stream.id(), stream);
+        }
+        return List.copyOf(streams.values());
+    }
+
+    /** Returns the policy's non-empty streams that {@code EPSUB} groups have parked. */
+    private List<KeyedStream> parkedStreams(PolicyPartition task)
+            throws IOException, RetentionException {
+        trimPlanner.beginBatch();
+        List<String> names =
+                trimPlanner.parkedSequences().keySet().stream()
+                        .filter(place -> place.partitionId() == task.partitionId)
+                        .map(SetAsideStreams.Place::stream)
+                        .filter(stream -> stream.startsWith(task.rule.name()))
+                        .sorted()
+                        .toList();
+        List<KeyedStream> streams = new ArrayList<>();
+        for (String stream : names) {
+            keyed(new StreamCursor(node, stream, id -> id == task.partitionId).next(/* count= */ 1))
+                    .stream()
+                    .filter(first -> first.id().toString().equals(stream))
+                    .forEach(streams::add);
+        }
+        return streams;
+    }
+
+    /** Returns the policy's streams that have ever had an {@code XREADGROUP} group. */
+    private List<KeyedStream> streamsWithGroups(PolicyPartition task) throws IOException {
+        StreamCursor logs =
+                new StreamCursor(
+                        node,
+                        PendingStreams.PREFIX + task.rule.name(),
+                        id -> id == task.partitionId);
+        List<KeyedStream> streams = new ArrayList<>();
+        while (logs.hasMore() && streams.size() <= MAX_EXEMPT_STREAMS) {
+            for (ListedStream log : logs.next(MAX_EXEMPT_STREAMS + 1)) {
+                String stream = log.streamId().toString().substring(PendingStreams.PREFIX.length());
+                if (!stream.isEmpty()) {
+                    streams.add(new KeyedStream(StreamId.of(stream), log.partitionKey()));
+                }
+            }
+        }
+        return streams;
+    }
+
+    private boolean trimAll(PolicySet rules, PolicyPartition task, long end)
+            throws IOException, RetentionException {
+        StreamCursor pages = streamsOf(task);
+        while (pages.hasMore()) {
+            if (!tombstoneWriter.hasCapacity(task.partitionId)
+                    || !trimEach(rules, task, end, keyed(pages.next(MAX_EXEMPT_STREAMS)))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static List<KeyedStream> keyed(List<ListedStream> streams) {
+        return streams.stream().map(KeyedStream::of).toList();
+    }
+
+    private boolean hasStreams(PolicyPartition task) throws IOException {
+        StreamCursor pages = streamsOf(task);
+        return !pages.next(/* count= */ 1).isEmpty() || pages.hasMore();
+    }
+
+    /** Writes tombstones; returns false if the clock has jumped or the policies have changed. */
+    private boolean write(PolicySet rules, List<TombstoneWriter.Tombstone> found)
+            throws IOException, RetentionException {
+        var _ = ages.look();
+        return ages.watch().jumpMillis() == 0 && tombstoneWriter.write(rules, found);
+    }
+
+    /** Returns the range that the latest prefix tombstone expired, whichever node wrote it. */
+    private ExpiredRange lastExpiredRange(PolicyPartition task)
+            throws IOException, RetentionException {
+        PartitionKey key = Erasure.keyOf(task.partitionId);
+        long watermark = node.reader().watermark(task.partitionId);
+        List<ExpiredRange> found = new ArrayList<>();
+        long last = node.reader().streamVersion(Erasure.STREAM, key, watermark);
+        while (last >= 0 && found.isEmpty()) {
+            long first = Math.max(0, last + 1 - STEP_EVENTS);
+            long next =
+                    node.reader()
+                            .scanStream(
+                                    Erasure.STREAM,
+                                    key,
+                                    new ScanRange(
+                                            first,
+                                            last,
+                                            /* isBackwards= */ true,
+                                            PREFIX_TOMBSTONES),
+                                    Long.MAX_VALUE,
+                                    watermark,
+                                    event -> isOfOtherPrefix(event, task.rule, found));
+            last = next == ScanRange.NO_MORE ? first - 1 : next;
+            pauseOrStop();
+        }
+        return found.isEmpty() ? ExpiredRange.NOTHING : found.getFirst();
+    }
+
+    private static boolean isOfOtherPrefix(EventView event, Rule rule, List<ExpiredRange> found) {
+        byte[] payload = new byte[event.payloadLengthBytes()];
+        event.copyPayload(payload, 0);
+        Erasure tombstone =
+                Erasure.parse(
+                        event.partitionId(),
+                        event.streamVersion(),
+                        /* segmentNumber= */ 0,
+                        event.timestampNanos(),
+                        payload);
+        if (tombstone != null
+                && tombstone.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
+                && prefix.equals(rule.name())) {
+            found.add(
+                    new ExpiredRange(
+                            tombstone.lastSequence() + 1,
+                            except,
+                            TrimDetails.parse(payload).latestMillis()));
+        }
+        return found.isEmpty();
+    }
+
+    /** The events that a prefix tombstone would remove. */
+    private static final class ExpiryCandidates {
+        private final long nowMillis;
+        private long events;
+        private long latestMillis = TrimDetails.UNKNOWN;
+
+        /**
+         * Streams with a timestamp in the future; incomplete if there are many. Each gets its own
+         * tombstone, because the time in a prefix tombstone applies to all of its streams.
+         */
+        private final Set<KeyedStream> postdated = new LinkedHashSet<>();
+
+        ExpiryCandidates(long nowMillis) {
+            this.nowMillis = nowMillis;
+        }
+
+        void add(EventView event) {
+            events++;
+            long millis = TimeUnit.NANOSECONDS.toMillis(event.timestampNanos());
+            if (millis <= nowMillis) {
+                latestMillis = Math.max(latestMillis, millis);
+            } else if (postdated.size() <= MAX_EXEMPT_STREAMS) {
+                postdated.add(KeyedStream.of(event));
+            }
+        }
+    }
+
+    /** Finds the policy's events in a range of sequences, outside the exempt streams. */
+    private ExpiryCandidates find(
+            PolicySet rules, PolicyPartition task, Set<StreamId> exempt, long first, long end)
+            throws IOException, RetentionException {
+        ExpiryCandidates expiring = new ExpiryCandidates(ages.look());
+        long next = first;
+        while (next != ScanRange.NO_MORE && next < end) {
+            next =
+                    node.reader()
+                            .scanPartition(
+                                    task.partitionId,
+                                    new ScanRange(next, end - 1, /* isBackwards= */ false),
+                                    STEP_EVENTS,
+                                    node.reader().watermark(task.partitionId),
+                                    event -> {
+                                        if (isExpiring(event, rules, task.rule, exempt)) {
+                                            expiring.add(event);
+                                        }
+                                        return true;
+                                    });
+            pauseOrStop();
+        }
+        return expiring;
+    }
+
+    private boolean isExpiring(EventView event, PolicySet rules, Rule rule, Set<StreamId> exempt) {
+        int length = event.streamIdLengthBytes();
+        event.copyStreamId(name, 0);
+        return rule.equals(rules.of(name, length))
+                && (exempt.isEmpty()
+                        || !exempt.contains(StreamId.ofUtf8(Arrays.copyOf(name, length))));
+    }
+
+    /** Trims each given stream to which the policy applies; returns false if a retry is needed. */
+    private boolean trimEach(
+            PolicySet rules, PolicyPartition task, long end, List<KeyedStream> streams)
+            throws IOException, RetentionException {
+        List<TombstoneWriter.Tombstone> found = new ArrayList<>();
+        trimPlanner.beginBatch();
+        for (KeyedStream stream : streams) {
+            if (PolicyScope.includes(node, rules, task.rule, stream)) {
+                long before = trimPlanner.firstVersionFrom(stream, end);
+                TombstoneWriter.Tombstone tombstone =
+                        trimPlanner.before(task.rule, stream, before, /* minEvents= */ 1);
+                if (tombstone != null) {
+                    found.add(tombstone);
+                }
+                pauseOrStop();
+            }
+        }
+        return write(rules, found);
+    }
+}

@@ -1,0 +1,155 @@
+package io.sierra.server.retention;
+
+import io.sierra.cluster.Node;
+import io.sierra.server.groups.GroupException;
+import io.sierra.server.groups.SetAsideStreams;
+import io.sierra.server.streams.StreamGroups;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.ExpiryOrders;
+import java.io.IOException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds tombstones that trim one stream each, sparing the events that consumer groups need. Not
+ * thread-safe.
+ */
+final class TrimPlanner {
+    private final Node node;
+    private final StreamGroups workers;
+    private final SetAsideStreams parkedStreams;
+
+    /** The parked streams, cached for one batch; null until a tombstone needs them. */
+    private @Nullable Map<SetAsideStreams.Place, Long> parkedSequences;
+
+    TrimPlanner(Node node, StreamGroups workers) {
+        this.node = node;
+        this.workers = workers;
+        this.parkedStreams = new SetAsideStreams(node);
+    }
+
+    /** Begins a batch of tombstones, for which the {@code EPSUB} groups are read at most once. */
+    void beginBatch() {
+        parkedSequences = null;
+    }
+
+    /** Returns, for each parked stream, the first sequence that an {@code EPSUB} group needs. */
+    Map<SetAsideStreams.Place, Long> parkedSequences() throws IOException, RetentionException {
+        if (parkedSequences == null) {
+            try {
+                parkedSequences = parkedStreams.firstSequences();
+            } catch (GroupException e) {
+                throw new RetentionException("cannot read the consumer groups: " + e.getMessage());
+            }
+        }
+        return parkedSequences;
+    }
+
+    int partitionOf(KeyedStream stream) {
+        return node.partitioning().partitionOf(stream.key());
+    }
+
+    long watermarkOf(KeyedStream stream) {
+        return node.reader().watermark(partitionOf(stream));
+    }
+
+    /** Returns the version that the stream's next event will get. */
+    long nextVersion(KeyedStream stream) throws IOException {
+        return node.reader().streamVersion(stream.id(), stream.key(), watermarkOf(stream)) + 1;
+    }
+
+    /**
+     * Returns a tombstone for the events before {@code version} that no consumer group needs, or
+     * null if there are fewer than {@code minEvents} such events.
+     *
+     * @param rule the policy that requires the trim; null for a system stream
+     */
+    TombstoneWriter.@Nullable Tombstone before(
+            @Nullable Rule rule, KeyedStream stream, long version, long minEvents)
+            throws IOException, RetentionException {
+        TombstoneWriter.Tombstone tombstone = regardlessOfGroups(rule, stream, version, minEvents);
+        if (tombstone == null || rule == null) {
+            return tombstone;
+        }
+        long needed =
+                Math.min(firstVersionNeededByGroups(rule, stream), firstParkedVersion(stream));
+        return needed >= version ? tombstone : regardlessOfGroups(rule, stream, needed, minEvents);
+    }
+
+    private long firstParkedVersion(KeyedStream stream) throws IOException, RetentionException {
+        Long sequence =
+                parkedSequences()
+                        .get(
+                                new SetAsideStreams.Place(
+                                        partitionOf(stream), stream.id().toString()));
+        return sequence == null ? Long.MAX_VALUE : firstVersionFrom(stream, sequence);
+    }
+
+    /**
+     * Returns the first version that {@code XREADGROUP} groups need. A client's trim spares
+     * undelivered and pending entries; an operator's policy spares only pending entries.
+     */
+    private long firstVersionNeededByGroups(Rule rule, KeyedStream stream) throws IOException {
+        if (rule.keep() == Rule.Keep.ASKED) {
+            return workers.unacknowledged(stream.id(), stream.key()).first();
+        }
+        // This node is the leader, so a local read shows whether groups exist.
+        return StreamGroups.hasLog(stream.id(), stream.key(), node.reader(), watermarkOf(stream))
+                ? workers.unacknowledged(stream.id(), stream.key()).firstPending()
+                : Long.MAX_VALUE;
+    }
+
+    private TombstoneWriter.@Nullable Tombstone regardlessOfGroups(
+            @Nullable Rule rule, KeyedStream stream, long version, long minEvents)
+            throws IOException {
+        if (version < minEvents) {
+            return null;
+        }
+        EraseOrder trim =
+                ExpiryOrders.trim(
+                        node.reader(),
+                        partitionOf(stream),
+                        stream.id(),
+                        stream.key(),
+                        watermarkOf(stream),
+                        version,
+                        /* id= */ null,
+                        /* user= */ null);
+        return trim == null || trim.events() < minEvents
+                ? null
+                : TombstoneWriter.Tombstone.of(
+                        rule, rule != null && rule.keep() == Rule.Keep.DAYS ? trim.byAge() : trim);
+    }
+
+    /**
+     * Returns the version of the stream's first event at or after a partition sequence, or the next
+     * version if there is no such event.
+     */
+    long firstVersionFrom(KeyedStream stream, long sequence) throws IOException {
+        long low = 0;
+        long high = nextVersion(stream);
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            long[] found = {Long.MAX_VALUE};
+            var _ =
+                    node.reader()
+                            .scanStream(
+                                    stream.id(),
+                                    stream.key(),
+                                    middle,
+                                    high - 1,
+                                    /* count= */ 1,
+                                    watermarkOf(stream),
+                                    event -> {
+                                        found[0] = event.partitionSequence();
+                                        return false;
+                                    });
+            if (found[0] < sequence) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+}

@@ -1,0 +1,145 @@
+package io.sierra.server.streams;
+
+import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.LongPoll;
+import io.sierra.cluster.subscription.PollListener;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.ErrorReplies;
+import io.sierra.storage.read.EventView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The consumers on this node that are blocked on one stream, in FIFO order, and the long poll that
+ * wakes them. Not thread-safe.
+ */
+final class BlockedConsumerQueue {
+    private final Node node;
+    private final Runnable wake;
+    private final List<Waiter> waiters = new ArrayList<>();
+    private @Nullable NewEventListener watch;
+
+    /**
+     * Creates an empty queue.
+     *
+     * @param wake called from any thread when entries may have become available
+     */
+    BlockedConsumerQueue(Node node, Runnable wake) {
+        this.node = node;
+        this.wake = wake;
+    }
+
+    boolean isEmpty() {
+        return waiters.isEmpty();
+    }
+
+    void add(Waiter waiter) {
+        waiters.add(waiter);
+    }
+
+    /** Releases consumers from the head of the queue, as many as there are entries for. */
+    void serve(Round round, Consumer<GroupCall> next) {
+        waiters.removeIf(waiter -> {
+            boolean isGroupDeleted = round.groups().group(waiter.take().group()) == null;
+            if ((isGroupDeleted || round.hasEntryFor(waiter.take()))
+                    && waiter.ticket().complete(true)) {
+                next.accept(waiter.call());
+            }
+            return waiter.ticket().isDone();
+        });
+    }
+
+    /** Returns the time until a blocked consumer can claim a pending entry. */
+    long millisUntilDue(Round round) {
+        long due =
+                waiters.stream()
+                        .mapToLong(waiter -> round.dueMillis(waiter.take()))
+                        .min()
+                        .orElse(Long.MAX_VALUE);
+        return due - round.nowMillis();
+    }
+
+    /** Ensures that the next event in the stream or in its request log wakes this queue. */
+    void watch(StoredStream stream) {
+        NewEventListener last = watch;
+        if (last != null && !last.end.isDone()) {
+            return;
+        }
+        watch = null;
+        Command.ReadStreams next =
+                new Command.ReadStreams(
+                        List.of(
+                                new Command.StreamStart(
+                                        stream.id(),
+                                        stream.key(),
+                                        new Command.Start.At(stream.end())),
+                                new Command.StreamStart(
+                                        stream.logId(),
+                                        stream.key(),
+                                        new Command.Start.At(stream.logEnd()))),
+                        /* count= */ 1,
+                        /* blockMillis= */ 0);
+        Failure failure = last == null ? null : last.end.join();
+        failure = failure == null ? node.subscriptions().problemWith(next) : failure;
+        if (failure != null) {
+            fail(ErrorReplies.of(failure));
+        } else {
+            watch = new NewEventListener(next);
+        }
+    }
+
+    /** Cancels the long poll, if there is one. */
+    void stopWatching() {
+        NewEventListener last = watch;
+        watch = null;
+        if (last != null) {
+            var _ = last.poll.cancel();
+        }
+    }
+
+    /** Fails all blocked consumers with an error reply. */
+    void fail(String error) {
+        for (Waiter waiter : waiters) {
+            if (waiter.ticket().complete(true)) {
+                waiter.call().fail(error);
+            }
+        }
+        waiters.clear();
+        stopWatching();
+    }
+
+    private final class NewEventListener implements PollListener {
+        private final CompletableFuture<@Nullable Failure> end = new CompletableFuture<>();
+        private final LongPoll poll;
+
+        NewEventListener(Command.ReadStreams next) {
+            poll = node.subscriptions().open(next, this);
+            poll.start();
+        }
+
+        @Override
+        public boolean onEvent(int index, EventView event) {
+            return true;
+        }
+
+        @Override
+        public void onEnd(IntToLongFunction next) {
+            end.complete(null);
+            wake.run();
+        }
+
+        @Override
+        public void onFailure(Failure failure) {
+            end.complete(failure);
+            wake.run();
+        }
+
+        @Override
+        public void onCancelled() {}
+    }
+}

@@ -1,0 +1,312 @@
+package io.sierra.server.streams;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.ReadFailures;
+import io.sierra.storage.concurrent.Published;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Batches and executes this node's calls to the consumer groups of one stream. While one event is
+ * being appended, the calls for the next event accumulate: group commit without a timer.
+ */
+final class GroupCallBatcher {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupCallBatcher.class);
+
+    /** Maximum number of calls per event. */
+    private static final int MAX_CALLS = 1024;
+
+    /** Maximum number of entries to offer beyond this node's demand. */
+    private static final long MAX_SPARE = 20_000;
+
+    /** Maximum time that the thread waits for work. */
+    private static final long TICK_MILLIS = 5000;
+
+    /** Idle time after which the node unloads the groups. */
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final Node node;
+    private final StreamId id;
+    private final long maxDeliveries;
+    private final long maxPending;
+
+    /** Tasks from other threads. Unbounded, because each connection limits its calls in flight. */
+    private final BlockingQueue<Runnable> inbox = new LinkedBlockingQueue<>();
+
+    private final BlockedConsumerQueue blocked;
+    private final List<CompletableFuture<List<GroupStatus>>> askedForStatus = new ArrayList<>();
+    private List<GroupCall> calls = new ArrayList<>();
+    private @Nullable StoredGroups groups;
+    private long waitMillis = TICK_MILLIS;
+    private long usedNanos = System.nanoTime();
+    private boolean isClosed;
+
+    /**
+     * Extra entries to offer: twice the number that other nodes recently delivered between the
+     * reading and the applying of an offer.
+     */
+    private long spare;
+
+    @Published private volatile List<GroupStatus> lastStatus = List.of();
+
+    /** A call and its planned request, which is null if the call needs none. */
+    private record PlannedCall(GroupCall call, @Nullable GroupRequest request) {}
+
+    GroupCallBatcher(Node node, StreamId id, long maxDeliveries, long maxPending) {
+        this.node = node;
+        this.id = id;
+        this.maxDeliveries = maxDeliveries;
+        this.maxPending = maxPending;
+        this.blocked = new BlockedConsumerQueue(node, () -> inbox.add(() -> {}));
+    }
+
+    // ---- Any thread
+
+    void submit(GroupCall call) {
+        inbox.add(() -> calls.add(call));
+    }
+
+    void lineUp(Waiter waiter) {
+        inbox.add(() -> blocked.add(waiter));
+    }
+
+    /** Requests fresh statistics, without keeping the groups loaded or calling the leader. */
+    CompletableFuture<List<GroupStatus>> askForStatus() {
+        CompletableFuture<List<GroupStatus>> answer = new CompletableFuture<>();
+        inbox.add(() -> askedForStatus.add(answer));
+        return answer;
+    }
+
+    /** Returns the statistics from the last {@link #askForStatus}. */
+    List<GroupStatus> lastStatus() {
+        return lastStatus;
+    }
+
+    void close() {
+        inbox.add(() -> isClosed = true);
+    }
+
+    // ---- The thread of the stream
+
+    /** Returns true if the thread may exit. The caller must prevent concurrent submissions. */
+    boolean isIdle() {
+        boolean isNeeded =
+                groups != null && !isClosed && System.nanoTime() - usedNanos < IDLE_TIMEOUT_NANOS;
+        return !isNeeded && calls.isEmpty() && blocked.isEmpty() && inbox.isEmpty();
+    }
+
+    /** Waits for work, then processes one batch. */
+    void work() {
+        drainInbox();
+        if (!calls.isEmpty() || !blocked.isEmpty()) {
+            usedNanos = System.nanoTime();
+        }
+        List<GroupCall> taken = calls;
+        calls = new ArrayList<>();
+        waitMillis = TICK_MILLIS;
+        try {
+            if (isClosed) {
+                throw new RefusedException(new Failure.ShuttingDown());
+            }
+            serve(taken);
+        } catch (IOException | RuntimeException | Error e) {
+            String error = textOf(e);
+            taken.forEach(call -> call.fail(error));
+            blocked.fail(error);
+        }
+        StoredGroups loaded = groups;
+        if (loaded != null && loaded.stream().logEnd() == 0 && loaded.all().isEmpty()) {
+            groups = null; // the stream may still be created under another partition key
+        }
+        if (blocked.isEmpty()) {
+            blocked.stopWatching();
+        }
+        askedForStatus.forEach(answer -> answer.complete(lastStatus));
+        askedForStatus.clear();
+    }
+
+    private void drainInbox() {
+        try {
+            Runnable task = inbox.poll(calls.isEmpty() ? waitMillis : 0, TimeUnit.MILLISECONDS);
+            while (task != null) {
+                task.run();
+                task = calls.size() < MAX_CALLS ? inbox.poll() : null;
+            }
+        } catch (InterruptedException _) {
+            isClosed = true; // leave the interrupt flag clear: a read would close shared files
+        }
+    }
+
+    /**
+     * Serves the calls and blocked consumers. On an exception, {@code open} holds the unanswered
+     * calls.
+     */
+    private void serve(List<GroupCall> open) throws IOException {
+        boolean isLatest = node.seesLatest() || open.stream().anyMatch(GroupCall::needsLatest);
+        StoredGroups loaded = load(isLatest);
+        Round round = new Round(loaded);
+        List<PlannedCall> plans = plan(round, open);
+        if (!isLatest
+                && !open.isEmpty()
+                && plans.stream().allMatch(plan -> plan.request() == null)) {
+            loaded = load(/* asksLeader= */ true); // no append will reveal what this node lacks
+            round = new Round(loaded);
+            plans = plan(round, open);
+        }
+        open.clear();
+        loaded.snapshotAndTrim(/* hasStored= */ execute(round, plans));
+        if (!askedForStatus.isEmpty()) {
+            lastStatus = loaded.status();
+        }
+        if (!blocked.isEmpty() && !plans.isEmpty()) {
+            waitMillis = 0; // more entries may be ready for blocked consumers
+        } else if (!blocked.isEmpty()) {
+            waitMillis = Math.clamp(blocked.millisUntilDue(round), 1, TICK_MILLIS);
+            blocked.watch(loaded.stream());
+        }
+    }
+
+    private StoredGroups load(boolean asksLeader) throws IOException {
+        StoredGroups loaded = groups;
+        if (loaded == null) {
+            loaded = new StoredGroups(node, id, maxDeliveries, maxPending);
+            groups = loaded;
+        }
+        if (asksLeader) {
+            loaded.stream().refreshFromLeader();
+        }
+        loaded.catchUp();
+        return loaded;
+    }
+
+    /**
+     * Plans blocked consumers, then calls. Leaves the successfully planned calls in {@code open}.
+     */
+    private List<PlannedCall> plan(Round round, List<GroupCall> open) {
+        List<PlannedCall> plans = new ArrayList<>();
+        blocked.serve(round, call -> plan(round, call, plans));
+        open.forEach(call -> plan(round, call, plans));
+        open.clear();
+        plans.forEach(plan -> open.add(plan.call()));
+        return plans;
+    }
+
+    private void plan(Round round, GroupCall call, List<PlannedCall> plans) {
+        try {
+            GroupRequest request = call.plan(round);
+            if (request != null) {
+                round.add(request);
+            }
+            plans.add(new PlannedCall(call, request));
+        } catch (IOException | RuntimeException | Error e) {
+            call.fail(textOf(e));
+        }
+    }
+
+    /**
+     * Replies to the calls or defers them to the next batch; returns true if an event was stored.
+     */
+    private boolean execute(Round round, List<PlannedCall> plans) {
+        List<PlannedCall> changes = plans.stream().filter(plan -> plan.request() != null).toList();
+        List<GroupCall> readOnlyCalls =
+                plans.stream()
+                        .filter(plan -> plan.request() == null)
+                        .map(PlannedCall::call)
+                        .toList();
+        if (changes.isEmpty()) {
+            readOnlyCalls.forEach(call -> answer(call, () -> call.answer(round)));
+            return false;
+        }
+        List<Outcome> outcomes;
+        try {
+            outcomes = store(round, changes);
+        } catch (IOException | RuntimeException | Error e) {
+            String error = textOf(e);
+            changes.forEach(plan -> plan.call().fail(error));
+            calls.addAll(readOnlyCalls);
+            return false;
+        }
+        for (int i = 0; i < changes.size(); i++) {
+            GroupCall call = changes.get(i).call();
+            Outcome outcome = outcomes.get(i);
+            answer(
+                    call,
+                    () -> {
+                        if (!call.answer(round, outcome)) {
+                            calls.add(call);
+                        }
+                    });
+        }
+        // The append revealed all earlier commits, which may change these calls' plans.
+        Round after = new Round(round.groups());
+        for (GroupCall call : readOnlyCalls) {
+            answer(
+                    call,
+                    () -> {
+                        if (call.plan(after) == null) {
+                            call.answer(after);
+                        } else {
+                            calls.add(call);
+                        }
+                    });
+        }
+        return true;
+    }
+
+    /**
+     * Stores the requests, preceded by the offers that they need; returns the requests' outcomes.
+     */
+    private List<Outcome> store(Round round, List<PlannedCall> changes) throws IOException {
+        List<GroupRequest> requests = new ArrayList<>(round.offers(spare));
+        int offers = requests.size();
+        changes.forEach(plan -> requests.add(Objects.requireNonNull(plan.request())));
+        List<Outcome> outcomes = round.groups().store(round.nowMillis(), requests);
+        for (Outcome offer : outcomes.subList(0, offers)) {
+            spare = Math.max(spare * 7 / 8, Math.min(2 * offer.count(), MAX_SPARE));
+        }
+        return outcomes.subList(offers, outcomes.size());
+    }
+
+    private interface ReplyAction {
+        void run() throws IOException;
+    }
+
+    private void answer(GroupCall call, ReplyAction answer) {
+        try {
+            answer.run();
+        } catch (IOException | RuntimeException | Error e) {
+            call.fail(textOf(e));
+        }
+    }
+
+    /**
+     * Returns the error reply for a failure. After a bug, discards the possibly inconsistent groups
+     * so that they are reloaded.
+     */
+    private String textOf(Throwable problem) {
+        if (problem instanceof RefusedException rejection) {
+            return rejection.text();
+        }
+        if (!(problem instanceof IOException)) {
+            LOG.error(
+                    "the groups of stream {} failed with an internal error, and will be reloaded",
+                    id,
+                    problem);
+            groups = null;
+        }
+        return ErrorReplies.of(ReadFailures.of(problem));
+    }
+}

@@ -1,0 +1,116 @@
+package io.sierra.server.streams;
+
+import io.sierra.server.streams.StreamGroup.Consumer;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All groups of a stream: the payload of a {@code Snapshot} event, encoded by {@link FieldWriter}.
+ *
+ * <pre>
+ * byte    format, {@value #FORMAT}
+ * number  end
+ * number  of groups; for each, by name:
+ *   name, position, numbers: epoch, dropped, sweptHour
+ *   number  of consumers; for each, by name:
+ *     name, numbers: seenMillis, activeMillis
+ *   number  of pending entries; for each, by version:
+ *     entry
+ *     number  index of its consumer; -1 if it has none
+ *     number  sinceMillis, as a delta from the group's previous entry
+ *     number  deliveries
+ *     flag    isSetAside
+ * number  digest: CRC-32C of all bytes before it
+ * </pre>
+ *
+ * @param end the exclusive log version that the snapshot covers; other nodes' events may lie
+ *     between this version and the snapshot event
+ */
+record GroupsSnapshot(long end, GroupStateMachine lists) {
+    private static final int FORMAT = 1;
+    private static final int NO_CONSUMER = -1;
+
+    byte[] encode() {
+        FieldWriter out = fields();
+        return out.number(digestOf(out)).toBytes();
+    }
+
+    /** Returns a checksum that is equal for equal states at the same log version. */
+    long digest() {
+        return digestOf(fields());
+    }
+
+    private static long digestOf(FieldWriter fields) {
+        CRC32C digest = new CRC32C();
+        digest.update(fields.toBytes());
+        return digest.getValue();
+    }
+
+    private FieldWriter fields() {
+        FieldWriter out = new FieldWriter(FORMAT).number(end).number(lists.groups().size());
+        lists.groups().forEach((name, group) -> write(group, out.name(name)));
+        return out;
+    }
+
+    private static void write(StreamGroup group, FieldWriter out) {
+        out.position(group.position()).number(group.epoch()).number(group.dropped());
+        out.number(group.sweptHour()).number(group.consumers().size());
+        Map<String, Integer> indexes = new HashMap<>();
+        for (Consumer consumer : group.consumers().values()) {
+            indexes.put(consumer.name(), indexes.size());
+            out.name(consumer.name()).number(consumer.seenMillis()).number(consumer.activeMillis());
+        }
+        out.number(group.pending().size());
+        long sinceMillis = 0;
+        for (Pending pending : group.pending().all().values()) {
+            out.entry(pending.entry())
+                    .number(indexes.getOrDefault(pending.consumer(), NO_CONSUMER));
+            out.number(pending.sinceMillis() - sinceMillis);
+            out.number(pending.deliveries()).flag(pending.isSetAside());
+            sinceMillis = pending.sinceMillis();
+        }
+    }
+
+    /**
+     * Decodes a payload; returns null if it is malformed and thus not written by a server.
+     *
+     * @throws IOException if a newer release wrote the payload
+     */
+    static @Nullable GroupsSnapshot decode(byte[] payload) throws IOException {
+        try {
+            FieldReader in = new FieldReader(payload, FORMAT);
+            GroupsSnapshot snapshot = new GroupsSnapshot(in.number(), new GroupStateMachine());
+            for (int left = in.count(); left > 0; left--) {
+                snapshot.lists.groups().put(in.name(), readGroup(in));
+            }
+            return in.number() == snapshot.digest() && in.atEnd() ? snapshot : null;
+        } catch (IllegalArgumentException _) {
+            return null;
+        }
+    }
+
+    private static StreamGroup readGroup(FieldReader in) {
+        StreamGroup group = new StreamGroup(in.position(), in.number(), in.number(), in.number());
+        List<String> names = new ArrayList<>();
+        for (int left = in.count(); left > 0; left--) {
+            Consumer consumer = new Consumer(in.name(), in.number(), in.number());
+            group.consumers().put(consumer.name(), consumer);
+            names.add(consumer.name());
+        }
+        long sinceMillis = 0;
+        for (int left = in.count(); left > 0; left--) {
+            Entry entry = in.entry();
+            long index = in.number();
+            FieldReader.require(index >= NO_CONSUMER && index < names.size());
+            String consumer = index == NO_CONSUMER ? null : names.get((int) index);
+            sinceMillis += in.number();
+            group.pending().put(new Pending(entry, consumer, sinceMillis, in.number(), in.flag()));
+        }
+        return group;
+    }
+}

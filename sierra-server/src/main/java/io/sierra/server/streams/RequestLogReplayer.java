@@ -1,0 +1,233 @@
+package io.sierra.server.streams;
+
+import io.sierra.server.streams.RequestLog.Event;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Replays a stream's request log into this node's {@link GroupStateMachine}. Not thread-safe. */
+final class RequestLogReplayer {
+    private static final Logger LOG = LoggerFactory.getLogger(RequestLogReplayer.class);
+
+    /** Approximate disk space of an event, excluding its payload. */
+    private static final int EVENT_BYTES = 200;
+
+    /** Number of recent transactions whose acknowledgement counts are kept for their replies. */
+    private static final int MAX_REMEMBERED_ACKS = 4096;
+
+    private final String name;
+    private final RequestLog log;
+    private final SequencedMap<Long, Long> acknowledgedByVersion = new LinkedHashMap<>();
+    private GroupStateMachine lists = new GroupStateMachine();
+
+    /** The first log version that has not been applied. */
+    private long position;
+
+    private long snapshotEnd;
+    private long snapshotBytes;
+    private long bytesSinceSnapshot;
+    private long snapshotMismatches;
+
+    /** Creates a replayer at the start of the log; {@code name} appears in messages. */
+    RequestLogReplayer(String name, RequestLog log) {
+        this.name = name;
+        this.log = log;
+    }
+
+    GroupStateMachine lists() {
+        return lists;
+    }
+
+    long position() {
+        return position;
+    }
+
+    /** Returns the number of snapshots that differed from this node's state. */
+    long snapshotMismatches() {
+        return snapshotMismatches;
+    }
+
+    /**
+     * Returns how many entries the transaction at this log version acknowledged, or null if
+     * unknown.
+     */
+    @Nullable Long acknowledgedAt(long version) {
+        return acknowledgedByVersion.get(version);
+    }
+
+    /** Applies all events that are readable on this node. */
+    void catchUp() throws IOException {
+        if (position == 0 && log.end() > 0) {
+            skipToSnapshot();
+        }
+        readUpTo(log.end());
+    }
+
+    /**
+     * Applies the log up to and including an event that this node has appended.
+     *
+     * @return the outcomes of the event's requests; null if the log has since been trimmed past it
+     */
+    @Nullable List<Outcome> applyOwn(long version, RequestBatch own, int payloadBytes)
+            throws IOException {
+        readUpTo(version);
+        return position == version ? apply(own, payloadBytes) : null;
+    }
+
+    private void readUpTo(long end) throws IOException {
+        while (position < end) {
+            if (end > log.end()) {
+                throw new IOException(
+                        "the latest events of " + name + " have not reached this node yet");
+            }
+            List<Event> events = log.read(position, end);
+            long first = events.isEmpty() ? end : events.getFirst().version();
+            if (first > position) {
+                skipGap(first);
+                continue;
+            }
+            for (Event event : events) {
+                if (event.version() == position) {
+                    apply(event);
+                }
+            }
+        }
+    }
+
+    private void skipGap(long gapEnd) throws IOException {
+        log.refreshFromLeader(); // the snapshot that allowed the trim may be very recent
+        if (!skipToSnapshot()) {
+            LOG.warn(
+                    "versions {} to {} of {} are missing: the consumer group changes in those"
+                            + " events are skipped",
+                    position,
+                    gapEnd - 1,
+                    name);
+            position = gapEnd;
+        }
+    }
+
+    /** Jumps to the snapshot that covers most of the log; returns false if none is ahead. */
+    private boolean skipToSnapshot() throws IOException {
+        long before = position;
+        // The last snapshot may not cover the most, because its node may have lagged.
+        Event event = log.lastSnapshot(position, log.end());
+        while (event != null) {
+            GroupsSnapshot snapshot = decode(event);
+            if (snapshot != null && snapshot.end() > position) {
+                lists = snapshot.lists();
+                position = snapshot.end();
+                snapshotEnd = position;
+            }
+            event = log.lastSnapshot(position, event.version());
+        }
+        return position > before;
+    }
+
+    private static @Nullable GroupsSnapshot decode(Event event) throws IOException {
+        GroupsSnapshot snapshot = GroupsSnapshot.decode(event.payload());
+        // An import may have renumbered the events with lower versions.
+        return snapshot == null || snapshot.end() <= event.version()
+                ? snapshot
+                : new GroupsSnapshot(event.version(), snapshot.lists());
+    }
+
+    private void apply(Event event) throws IOException {
+        RequestBatch requests = event.isSnapshot() ? null : RequestBatch.decode(event.payload());
+        if (requests != null) {
+            var _ = apply(requests, event.payload().length);
+            return;
+        }
+        if (event.isSnapshot()) {
+            onSnapshot(event);
+        }
+        position++;
+    }
+
+    private List<Outcome> apply(RequestBatch requests, int payloadBytes) {
+        List<Outcome> outcomes = lists.apply(position, requests);
+        if (requests.millis() == RequestBatch.IN_TRANSACTION && !outcomes.isEmpty()) {
+            acknowledgedByVersion.put(position, outcomes.getFirst().count());
+            if (acknowledgedByVersion.size() > MAX_REMEMBERED_ACKS) {
+                acknowledgedByVersion.pollFirstEntry();
+            }
+        }
+        bytesSinceSnapshot += EVENT_BYTES + payloadBytes;
+        position++;
+        return outcomes;
+    }
+
+    /** Verifies this node's state against the state that a replay from this snapshot produces. */
+    private void onSnapshot(Event event) throws IOException {
+        GroupsSnapshot snapshot = decode(event);
+        if (snapshot == null) {
+            return;
+        }
+        snapshotBytes = event.payload().length;
+        bytesSinceSnapshot = 0;
+        if (snapshot.end() <= snapshotEnd) {
+            return;
+        }
+        snapshotEnd = snapshot.end();
+        GroupStateMachine fromSnapshot = snapshot.lists();
+        if (replay(fromSnapshot, snapshot.end())
+                && new GroupsSnapshot(position, fromSnapshot).digest() != digest()) {
+            LOG.error(
+                    "the snapshot at version {} of {} differs from the groups in this node's"
+                            + " memory; continuing from the snapshot",
+                    position,
+                    name);
+            snapshotMismatches++;
+            lists = fromSnapshot;
+        }
+    }
+
+    /**
+     * Replays the log from {@code first} to the current position into {@code other}; returns false
+     * if events are missing.
+     */
+    private boolean replay(GroupStateMachine other, long first) throws IOException {
+        long next = first;
+        while (next < position) {
+            List<Event> events = log.read(next, position);
+            if (events.isEmpty() || events.getLast().version() != next + events.size() - 1) {
+                return false;
+            }
+            for (Event event : events) {
+                RequestBatch requests =
+                        event.isSnapshot() ? null : RequestBatch.decode(event.payload());
+                if (requests != null) {
+                    var _ = other.apply(event.version(), requests);
+                }
+            }
+            next += events.size();
+        }
+        return true;
+    }
+
+    long digest() {
+        return new GroupsSnapshot(position, lists).digest();
+    }
+
+    /**
+     * Returns true if the requests since the last snapshot take at least as many bytes as that
+     * snapshot, and at least {@code minBytes}.
+     */
+    boolean needsSnapshot(long minBytes) {
+        return bytesSinceSnapshot >= Math.max(minBytes, snapshotBytes);
+    }
+
+    /**
+     * Encodes a snapshot, and resets {@link #needsSnapshot} even if the snapshot is never stored.
+     */
+    byte[] takeSnapshot() {
+        byte[] payload = new GroupsSnapshot(position, lists).encode();
+        snapshotBytes = payload.length;
+        bytesSinceSnapshot = 0;
+        return payload;
+    }
+}

@@ -1,0 +1,146 @@
+package io.sierra.server.streams;
+
+import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.Node;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PendingStreams;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.storage.Features;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link RequestLog} implementation that reads and writes the store. Not thread-safe. */
+final class StoredRequestLog implements RequestLog {
+    static final byte[] REQUESTS = PendingStreams.REQUESTS.getBytes(StandardCharsets.UTF_8);
+    static final byte[] SNAPSHOT = PendingStreams.SNAPSHOT.getBytes(StandardCharsets.UTF_8);
+
+    private static final EventSelection SNAPSHOTS =
+            new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, List.of(SNAPSHOT));
+
+    /**
+     * A read ends once its events take this much memory, counting {@link #EVENT_BYTES} of overhead
+     * each.
+     */
+    private static final int PAGE_BYTES = 1 << 20;
+
+    private static final int EVENT_BYTES = 64;
+
+    private final Node node;
+    private final StoredStream stream;
+
+    StoredRequestLog(Node node, StoredStream stream) {
+        this.node = node;
+        this.stream = stream;
+    }
+
+    @Override
+    public long end() {
+        return stream.logEnd();
+    }
+
+    @Override
+    public void refreshFromLeader() throws IOException {
+        stream.refreshFromLeader();
+    }
+
+    @Override
+    public List<Event> read(long first, long end) throws IOException {
+        List<Event> events = new ArrayList<>();
+        long[] bytes = {0};
+        stream.scan(
+                stream.logId(),
+                new ScanRange(first, end - 1, /* isBackwards= */ false),
+                event -> {
+                    events.add(eventOf(event));
+                    bytes[0] += EVENT_BYTES + event.payloadLengthBytes();
+                    return bytes[0] < PAGE_BYTES;
+                });
+        return events;
+    }
+
+    @Override
+    public @Nullable Event lastSnapshot(long first, long end) throws IOException {
+        @Nullable Event[] found = {null};
+        stream.scan(
+                stream.logId(),
+                new ScanRange(first, end - 1, /* isBackwards= */ true, SNAPSHOTS),
+                event -> {
+                    found[0] = eventOf(event);
+                    return false;
+                });
+        return found[0];
+    }
+
+    private static Event eventOf(EventView event) {
+        byte[] name = event.storedName();
+        boolean isSnapshot = Arrays.equals(name, SNAPSHOT);
+        boolean isOwn = isSnapshot || Arrays.equals(name, REQUESTS);
+        byte[] payload = new byte[isOwn ? event.payloadLengthBytes() : 0];
+        if (isOwn) {
+            event.copyPayload(payload, 0);
+        }
+        return new Event(event.streamVersion(), isSnapshot, payload);
+    }
+
+    /** Builds the append of a log event. A null {@code id} is generated. */
+    Command.Append appendOf(byte[] name, @Nullable EventId id, byte[] payload) {
+        return new Command.Append(
+                stream.key(),
+                new NewEvent(
+                        stream.logId(),
+                        name,
+                        id,
+                        ExpectedVersion.any(),
+                        NewEvent.NOW,
+                        payload,
+                        /* metadata= */ new byte[0]));
+    }
+
+    /** Appends an event and waits for the commit; returns the event's version. */
+    long append(byte[] name, byte[] payload) {
+        return append(appendOf(name, /* id= */ null, payload));
+    }
+
+    /** Returns true if the store already uses trims. A first trim would lock out older releases. */
+    boolean mayTrim() {
+        return node.features().contains(Features.EXPIRED);
+    }
+
+    /** Trims the events before a version. */
+    void trim(long firstVersion) throws IOException {
+        int partitionId = node.partitioning().partitionOf(stream.key());
+        EraseOrder tombstone =
+                ExpiryOrders.trim(
+                        node.reader(),
+                        partitionId,
+                        stream.logId(),
+                        stream.key(),
+                        stream.watermark(),
+                        firstVersion,
+                        /* id= */ null,
+                        /* user= */ null);
+        if (tombstone != null) {
+            var _ = append(new Command.Append(tombstone.partitionKey(), tombstone.event()));
+        }
+    }
+
+    private long append(Command.Append command) {
+        return switch (BlockingAppend.to(node, command)) {
+            case AppendResult.Appended appended -> appended.events().getFirst().streamVersion();
+            case AppendResult.Refused(var failure) -> throw new RefusedException(failure);
+        };
+    }
+}

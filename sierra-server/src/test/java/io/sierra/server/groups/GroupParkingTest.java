@@ -1,0 +1,132 @@
+package io.sierra.server.groups;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.Group.Member;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Tests how a consumer group parks and redelivers poison events. */
+final class GroupParkingTest {
+    private static final Filter ALL = new Filter(List.of(), "");
+    private static final Member MEMBER = new Member(new UUID(0, 1), "", 0, 0);
+
+    private Group group =
+            Group.startingAt(new long[1], ALL, 0).withMaxDeliveries(2).with(MEMBER, ALL);
+
+    private void endWithOnly(long sequence, String stream) {
+        Unacknowledged.Event event =
+                new Unacknowledged.Event(0, sequence, stream, /* version= */ 0);
+        group =
+                group.suspecting(
+                        MEMBER.id(), new Unacknowledged(Map.of(0, sequence + 1), event), 1);
+    }
+
+    private void park(long sequence, String stream) {
+        endWithOnly(sequence, stream);
+        endWithOnly(sequence, stream);
+    }
+
+    @Test
+    void severalUnacknowledgedEvents_becomeSuspects_butAreNotParked() {
+        for (int i = 0; i < 5; i++) {
+            group = group.suspecting(MEMBER.id(), new Unacknowledged(Map.of(0, 7L), null), 1);
+        }
+
+        assertThat(group.waiting()).isEmpty();
+        assertThat(group.partitions().getFirst().aside().suspectsEnd()).isEqualTo(7);
+    }
+
+    @Test
+    void failedDeliveries_areCountedPerEvent() {
+        endWithOnly(0, "a");
+        endWithOnly(1, "a");
+
+        assertThat(group.waiting()).isEmpty();
+    }
+
+    @Test
+    void atParkedStreamLimit_poisonEventBlocksUntilAStreamIsUnparked() {
+        for (int i = 0; i <= SetAside.MAX_STREAMS; i++) {
+            park(i, "s-" + i);
+        }
+        assertThat(group.waiting()).hasSize(SetAside.MAX_STREAMS);
+        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, (long) SetAside.MAX_STREAMS);
+
+        Map<Integer, Long> end = Map.of(0, (long) SetAside.MAX_STREAMS);
+        group =
+                group.redelivering(one -> one.id().equals("s-3"), false)
+                        .handedOver(MEMBER.id(), end);
+        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 3L);
+        group = group.moved(MEMBER.id(), end);
+        endWithOnly(SetAside.MAX_STREAMS, "late");
+
+        assertThat(group.waiting())
+                .extracting(AsideStream::id)
+                .contains("late")
+                .doesNotContain("s-3");
+    }
+
+    @Test
+    void retriedStream_resumesAtParkedEventAfterHandover() {
+        park(4, "a");
+        group = group.redelivering(_ -> true, false).moved(MEMBER.id(), Map.of(0, 50L));
+
+        assertThat(group.partitionsToRelease(MEMBER.id())).containsExactly(0);
+        group = group.handedOver(MEMBER.id(), Map.of(0, 60L));
+        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 4L);
+        assertThat(group.partitionsToRelease(MEMBER.id())).isEmpty();
+    }
+
+    @Test
+    void resettingCheckpoints_unparksAllStreams() {
+        park(4, "a");
+
+        Group set = group.setTo(new long[1]);
+
+        assertThat(set.waiting()).isEmpty();
+        assertThat(set.maxDeliveries()).isEqualTo(2);
+    }
+
+    @Test
+    void releaseWithoutParking_resumesAtFirstParkedEvent() throws IOException {
+        park(4, "客户");
+        group = group.moved(MEMBER.id(), Map.of(0, 50L));
+        byte[] text = GroupText.write(group);
+
+        byte[] unknown =
+                new String(text, UTF_8).replace("\"aside\"", "\"unknown\"").getBytes(UTF_8);
+
+        assertThat(GroupText.read(text)).isEqualTo(group);
+        assertThat(GroupText.read(unknown).partitionsOf(MEMBER.id())).containsEntry(0, 4L);
+    }
+
+    @Test
+    void olderOrUnknownNode_preventsParking_evenWhenDown() throws GroupException {
+        Groups.requireOnAllNodes(clusterWith(downWith(6)));
+
+        assertThatThrownBy(() -> Groups.requireOnAllNodes(clusterWith(downWith(5))))
+                .hasMessageContaining(
+                        "EGROUP MAXDELIVERIES cannot be used until node 1, which has version"
+                                + " 0.2.0");
+        assertThatThrownBy(
+                        () -> Groups.requireOnAllNodes(clusterWith(ClusterStatus.Member.unseen(1))))
+                .hasMessageContaining("until the release of node 1 is known");
+    }
+
+    private static ClusterStatus.Member downWith(int protocol) {
+        return new ClusterStatus.Member(1, false, 1, "", "", "0.2.0", 0, 0, 2, 2, protocol);
+    }
+
+    private static ClusterStatus clusterWith(ClusterStatus.Member other) {
+        ClusterStatus.Member own = new ClusterStatus.Member(0, true, 1, "", "", "", 0, 0, 2, 2, 6);
+        return new ClusterStatus(0, 2, 2, List.of(), List.of(own, other), List.of(), List.of());
+    }
+}

@@ -1,0 +1,372 @@
+package io.sierra.server.groups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.LocalNode;
+import io.sierra.cluster.Node;
+import io.sierra.cluster.NodeOptions;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.groups.Group.Filter;
+import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.read.EventReader;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests how a node updates a consumer group despite failed appends and concurrent changes. */
+final class LocalGroupCoordinatorTest {
+    private static final Filter ALL = new Filter(List.of(), "");
+
+    private @TempDir Path directory;
+    private LocalNode store;
+
+    /** A proxy of the store that injects the faults below. */
+    private Node node;
+
+    private LocalGroupCoordinator group;
+
+    /** The failure that appends return; null for none. */
+    private @Nullable Failure failure;
+
+    /** True if failing appends are stored nevertheless. */
+    private boolean isStored;
+
+    /** True to simulate a node without a replica of any partition. */
+    private boolean isRemote;
+
+    @BeforeEach
+    void open() throws IOException {
+        store = LocalNode.open(NodeOptions.in(directory));
+        node =
+                (Node)
+                        Proxy.newProxyInstance(
+                                getClass().getClassLoader(),
+                                new Class<?>[] {Node.class},
+                                (_, method, arguments) -> {
+                                    if (method.getName().equals("offer") && failure != null) {
+                                        return fail((AppendRequest) arguments[0]);
+                                    }
+                                    if (method.getName().equals("reader") && isRemote) {
+                                        return remoteReader();
+                                    }
+                                    try {
+                                        return method.invoke(store, arguments);
+                                    } catch (InvocationTargetException e) {
+                                        throw Objects.requireNonNull(e.getCause());
+                                    }
+                                });
+        group = new LocalGroupCoordinator(stream(), new MemberLiveness(node), Duration.ofNanos(1));
+    }
+
+    /** Returns a working reader that reports all partitions as remote. */
+    private EventReader remoteReader() {
+        return (EventReader)
+                Proxy.newProxyInstance(
+                        getClass().getClassLoader(),
+                        new Class<?>[] {EventReader.class},
+                        (reader, method, arguments) ->
+                                switch (method.getName()) {
+                                    case "isNear" -> false;
+                                    case "nearby" -> reader;
+                                    default -> method.invoke(store.reader(), arguments);
+                                });
+    }
+
+    private @Nullable Failure fail(AppendRequest request) {
+        if (isStored) {
+            BlockingAppend.to(
+                    store,
+                    new Command.AppendMany(
+                            request.partitionKey(), request.events(), request.checks()));
+        }
+        return failure;
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    private GroupStream stream() {
+        return new GroupStream(node, GroupStream.idOf("g"));
+    }
+
+    private Group state() throws IOException {
+        GroupStream stream = stream();
+        stream.refresh();
+        return Objects.requireNonNull(stream.group());
+    }
+
+    private void change(UnaryOperator<Group> change) throws Exception {
+        stream().change(change);
+    }
+
+    private void join(GroupMember member) throws Exception {
+        group.join(member, () -> new long[store.partitioning().partitionCount()]);
+    }
+
+    /** A group member whose checkpoints the test sets. */
+    private static final class TestMember implements GroupMember {
+        final UUID id = UUID.randomUUID();
+        final Filter filter;
+        SortedMap<Integer, Long> partitions = new TreeMap<>();
+        long generation = -1;
+        boolean isExcluded;
+        boolean hasMoved;
+        boolean isTimedOut;
+        @Nullable Wait wait;
+
+        TestMember(Filter filter) {
+            this.filter = filter;
+        }
+
+        @Override
+        public UUID id() {
+            return id;
+        }
+
+        @Override
+        public String name() {
+            return "";
+        }
+
+        @Override
+        public Filter filter() {
+            return filter;
+        }
+
+        @Override
+        public void assign(SortedMap<Integer, Long> assigned, long newGeneration) {
+            partitions = new TreeMap<>(assigned);
+            generation = newGeneration;
+        }
+
+        @Override
+        public void giveUp(Set<Integer> partitionIds) {}
+
+        @Override
+        public Map<Integer, Long> givenUp(long ofGeneration) {
+            return Map.of();
+        }
+
+        @Override
+        public Map<Integer, Long> positions(long ofGeneration) {
+            return ofGeneration == generation ? partitions : Map.of();
+        }
+
+        @Override
+        public boolean takeMoved() {
+            return hasMoved;
+        }
+
+        @Override
+        public void exclude() {
+            isExcluded = true;
+        }
+
+        @Override
+        public @Nullable Wait currentWait() {
+            return wait;
+        }
+
+        @Override
+        public Set<Integer> unreadable() {
+            return Set.of();
+        }
+
+        @Override
+        public void timeOut(Duration timeout) {
+            isTimedOut = true;
+        }
+
+        /** Makes this member hold unacknowledged events and fall silent. */
+        void hang() {
+            long before = System.nanoTime() - 1;
+            wait = new Wait("größe", /* sinceMillis= */ 7, before, before);
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+    void silentMembers_timeOut_exceptLastMember() throws Exception {
+        TestMember first = new TestMember(ALL);
+        TestMember second = new TestMember(ALL);
+        join(first);
+        join(second);
+        group.reconcile();
+        first.partitions.replaceAll((_, _) -> 7L);
+        first.hang();
+        second.hang();
+
+        while (!first.isTimedOut) { // a pause of the test machine resets the timeout
+            group.reconcile();
+        }
+        group.reconcile();
+
+        assertThat(second.isTimedOut).isFalse();
+        assertThat(second.partitions.values())
+                .hasSize(store.partitioning().partitionCount())
+                .containsOnly(7L);
+        assertThat(state().members())
+                .extracting(Group.Member::hang)
+                .containsExactly(new Group.Hang("größe", 7));
+    }
+
+    @Test
+    void silentMember_keepsItsEvents_whileItsRemovalCannotBeStored() throws Exception {
+        TestMember member = new TestMember(ALL);
+        join(member);
+        join(new TestMember(ALL));
+        member.hang();
+        failure = new Failure.MailboxFull(0);
+        group.reconcile();
+        assertThat(member.isTimedOut).isFalse();
+
+        member.wait = null;
+        failure = null;
+        group.reconcile();
+
+        assertThat(member.isTimedOut).isFalse();
+        assertThat(state().members()).hasSize(2);
+    }
+
+    @Test
+    void leave_isRetriedUntilStored() throws Exception {
+        TestMember member = new TestMember(ALL);
+        join(member);
+        group.reconcile();
+        member.partitions.replaceAll((_, _) -> 7L);
+        failure = new Failure.MailboxFull(0);
+        group.leave(member);
+        group.reconcile();
+        assertThat(state().members()).hasSize(1);
+        assertThat(group.isIdle()).isFalse();
+
+        failure = null;
+        group.reconcile();
+
+        assertThat(state().members()).isEmpty();
+        assertThat(state().partitions()).allMatch(partition -> partition.next() == 7);
+        assertThat(group.isIdle()).isTrue();
+    }
+
+    /** Otherwise, partitions would be assigned to a member that does not exist. */
+    @Test
+    void join_failedButStored_isRolledBack() throws Exception {
+        failure = new Failure.OutcomeUnknown(0);
+        isStored = true;
+        assertThatThrownBy(() -> join(new TestMember(ALL))).isInstanceOf(GroupException.class);
+        assertThat(state().members()).hasSize(1);
+
+        failure = null;
+        group.reconcile();
+
+        assertThat(state().members()).isEmpty();
+        assertThat(group.isIdle()).isTrue();
+    }
+
+    /** Other nodes remove the members of a node that they cannot reach. */
+    @Test
+    void memberRemovedByAnotherNode_rejoins() throws Exception {
+        TestMember member = new TestMember(ALL);
+        join(member);
+        change(state -> state.without(_ -> true));
+
+        group.reconcile();
+
+        assertThat(state().partitionsOf(member.id)).hasSize(store.partitioning().partitionCount());
+        assertThat(member.isExcluded).isFalse();
+    }
+
+    @Test
+    void memberOfDeletedGroup_isExcluded() throws Exception {
+        TestMember member = new TestMember(ALL);
+        join(member);
+        GroupStream stream = stream();
+        stream.refresh();
+        stream.delete();
+
+        group.reconcile();
+
+        assertThat(member.isExcluded).isTrue();
+        assertThat(group.isIdle()).isTrue();
+    }
+
+    /** A member keeps using its old checkpoints until it learns of the reset. */
+    @Test
+    void resetCheckpoints_ignoreEarlierAcknowledgements() throws Exception {
+        TestMember member = new TestMember(ALL);
+        join(member);
+        group.reconcile();
+        member.partitions.replaceAll((_, _) -> 7L);
+        change(state -> state.setTo(new long[state.partitions().size()]));
+
+        group.leave(member);
+        group.reconcile();
+
+        assertThat(state().partitions()).allMatch(partition -> partition.next() == 0);
+    }
+
+    /** The metrics thread must not wait for other nodes. */
+    @Test
+    void listNearby_excludesGroupsStoredOnOtherNodes() throws Exception {
+        join(new TestMember(ALL));
+        try (Groups groups = new Groups(node)) {
+            assertThat(groups.listNearby()).hasSize(1);
+
+            isRemote = true;
+
+            assertThat(groups.listNearby()).isEmpty();
+            assertThat(groups.list()).hasSize(1);
+        }
+    }
+
+    @Test
+    void queuedJoin_keepsGroupActive_andFailsOnShutdown() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        group.joinSoon(new TestMember(ALL), () -> new long[0], done);
+        assertThat(group.isIdle()).isFalse();
+
+        group.abandon();
+
+        assertThat(done).isCompletedExceptionally();
+    }
+
+    @Test
+    void recreatedGroup_hasHigherGeneration() throws Exception {
+        TestMember first = new TestMember(ALL);
+        join(first);
+        change(state -> state.setTo(new long[state.partitions().size()]));
+        long before = state().generation();
+        group.leave(first);
+        group.reconcile();
+        GroupStream stream = stream();
+        stream.refresh();
+        stream.delete();
+
+        join(new TestMember(ALL));
+
+        assertThat(state().generation()).isGreaterThan(before);
+    }
+}
