@@ -3,7 +3,6 @@ package io.sierra.server.cli;
 import io.sierra.cluster.Node;
 import io.sierra.server.SierraServer;
 import io.sierra.server.admin.AdminListener;
-import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.config.Settings;
 import io.sierra.server.streams.GroupOverview;
@@ -19,11 +18,8 @@ final class AdminPort {
     private AdminPort() {}
 
     /**
-     * Starts the admin listener for a running server. Failing to bind the default address only logs
-     * a warning.
-     *
-     * @return null if the admin port is disabled or its default address is unavailable
-     * @throws CommandFailedException if an explicitly configured address cannot be bound
+     * Starts the admin listener, or returns null if it is disabled or its default address cannot be
+     * bound. Failing to bind an explicitly configured address throws instead.
      */
     static @Nullable AdminListener open(Settings.Admin settings, Node node, SierraServer server) {
         HostAndPort address = settings.address();

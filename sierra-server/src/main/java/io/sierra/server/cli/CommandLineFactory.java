@@ -142,11 +142,7 @@ final class CommandLineFactory {
         return spec;
     }
 
-    /**
-     * Returns the server flags that picocli has parsed.
-     *
-     * @throws ParameterException if {@code --log} names an unknown level
-     */
+    /** Returns the parsed server flags; an unknown log level is a usage error. */
     static ServerArguments arguments(CommandLine commandLine) {
         ParseResult parsed = commandLine.getParseResult();
         Map<ServerFlag, String> values = new EnumMap<>(ServerFlag.class);

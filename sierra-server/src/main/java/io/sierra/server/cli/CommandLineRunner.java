@@ -26,7 +26,6 @@ final class CommandLineRunner {
         this.err = err;
     }
 
-    /** Runs the command line and returns its exit code. */
     int run(String... arguments) {
         ServerArguments start = ServerArguments.parse(arguments);
         if (start == null) {

@@ -1,11 +1,8 @@
 package io.sierra.server.cli;
 
 /**
- * Divides the heap among caches, indexes and connections. Running out of heap ends the process, so
- * everything that grows with client requests has a budget, and the budgets add up to less than the
- * heap.
- *
- * @param bytes maximum heap size
+ * Divides the maximum heap among caches, indexes and connections. Running out of heap ends the
+ * process, so all that grows with requests has a budget, and the budgets total less than the heap.
  */
 record HeapBudget(long bytes) {
     /** In-memory indexes may use a quarter of the heap. */

@@ -23,18 +23,10 @@ final class LogControl {
 
     private LogControl() {}
 
-    /**
-     * One entry of the {@code --log} flag: a log level for a target.
-     *
-     * @param target a logger name, {@code sierradb} for all SierraDB loggers, or {@code root}
-     */
+    /** A log level for a logger name, for {@code sierradb} (all own loggers) or {@code root}. */
     record LevelDirective(String target, String level) {
 
-        /**
-         * Parses a comma-separated list of {@code level} or {@code target=level} entries.
-         *
-         * @throws IllegalArgumentException if a level is unknown
-         */
+        /** Parses comma-separated {@code [target=]level} entries; throws on an unknown level. */
         static List<LevelDirective> parse(String text) {
             List<LevelDirective> directives = new ArrayList<>();
             for (String part : text.split(",", -1)) {
@@ -54,7 +46,6 @@ final class LogControl {
         }
     }
 
-    /** Switches the log format to JSON. */
     static void useJson() {
         for (ConsoleAppender<ILoggingEvent> console : consoles()) {
             if (console.getEncoder() instanceof LayoutWrappingEncoder<ILoggingEvent> encoder) {

@@ -29,7 +29,6 @@ public final class Main {
         }
     }
 
-    /** Runs the command line and returns its exit code. */
     static int run(ServerLauncher launcher, StopSignal stopSignal, String... arguments) {
         return new CommandLineRunner(
                         Host.current(),

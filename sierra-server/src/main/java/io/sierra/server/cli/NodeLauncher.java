@@ -53,9 +53,7 @@ final class NodeLauncher implements ServerLauncher {
     /** Delays the first scrub pass, whose listing of all segments would slow the first commands. */
     private static final Duration SCRUB_DELAY = Duration.ofSeconds(10);
 
-    /**
-     * Wait before confirming corruption, which takes partitions offline until they are repaired.
-     */
+    /** Wait before confirming corruption, which takes partitions offline until a repair. */
     private static final Duration SCRUB_RECHECK_DELAY = Duration.ofSeconds(10);
 
     /** The local copy of the ACL users, in the data directory. */
@@ -300,9 +298,7 @@ final class NodeLauncher implements ServerLauncher {
                 Duration.ofMillis(cluster.appendTimeoutMillis()));
     }
 
-    /**
-     * Returns the client address to advertise: the TLS address if only that one is not loopback.
-     */
+    /** Returns the client address to advertise, preferring TLS if the plain one is loopback. */
     private static HostAndPort advertisedAddress(Settings settings) {
         HostAndPort plain = settings.network().clientAddress();
         Settings.Tls tls = settings.tls();

@@ -57,11 +57,7 @@ record OpenFileLimit(long files) {
         return files < BASE_FILES ? tooFew(BASE_FILES) : null;
     }
 
-    /**
-     * Returns the configured connection limit, reduced to fit the open file limit.
-     *
-     * @throws CommandFailedException if the open file limit is too low to run a server
-     */
+    /** Caps the connection limit to fit the open file limit; throws if no server can run. */
     int connections(int configured, int buckets, int eventLoops) {
         long needed =
                 BASE_FILES

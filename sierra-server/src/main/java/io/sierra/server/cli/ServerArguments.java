@@ -15,11 +15,7 @@ final class ServerArguments {
     private final Map<ServerFlag, String> values;
     private final List<LogControl.LevelDirective> log;
 
-    /**
-     * Wraps parsed flag values.
-     *
-     * @throws IllegalArgumentException if {@code --log} names an unknown level
-     */
+    /** Wraps parsed flag values; throws IllegalArgumentException on an unknown log level. */
     ServerArguments(Map<ServerFlag, String> values) {
         this.values = values;
         String levels = values.get(ServerFlag.LOG);
@@ -72,11 +68,7 @@ final class ServerArguments {
         return settings;
     }
 
-    /**
-     * Returns the path given with {@code --config}, or null if the flag is absent.
-     *
-     * @throws CommandFailedException if the path is not valid on this system
-     */
+    /** Returns the {@code --config} path, or null if absent; throws if the path is invalid. */
     @Nullable Path configFile() {
         String file = values.get(ServerFlag.CONFIG);
         try {
@@ -87,7 +79,6 @@ final class ServerArguments {
         }
     }
 
-    /** Returns the log levels set with {@code --log}. */
     List<LogControl.LevelDirective> log() {
         return log;
     }

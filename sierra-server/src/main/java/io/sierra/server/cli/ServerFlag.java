@@ -6,10 +6,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The server's command-line flags. Both {@link ServerArguments} and picocli's options and help are
- * derived from this list.
- */
+/** The server's command-line flags, used by both {@link ServerArguments} and picocli. */
 enum ServerFlag {
     ADMIN_ADDRESS(
             "network.admin_address",

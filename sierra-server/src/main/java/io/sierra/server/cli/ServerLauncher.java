@@ -1,6 +1,5 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.internal.ServerConfig;
 import java.net.InetSocketAddress;
 
@@ -10,11 +9,7 @@ interface ServerLauncher {
     /** Starts, in the background, initialization that does not depend on the settings. */
     default void prepare() {}
 
-    /**
-     * Opens the store and listens for clients.
-     *
-     * @throws CommandFailedException if startup fails, after releasing all resources
-     */
+    /** Opens the store and listens for clients. On failure, releases everything and throws. */
     RunningServer launch(ServerConfig config);
 
     interface RunningServer extends AutoCloseable {

@@ -16,7 +16,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 class StopSignal {
     private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
 
-    /** Installs the handlers for SIGINT and SIGTERM. */
     void install() {
         handle("INT");
         handle("TERM");

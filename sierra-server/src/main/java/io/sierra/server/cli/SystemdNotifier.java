@@ -25,10 +25,7 @@ final class SystemdNotifier {
 
     private SystemdNotifier() {}
 
-    /**
-     * Tells systemd that the server is ready. Runs {@code systemd-notify}, because the JDK does not
-     * support Unix datagram sockets.
-     */
+    /** Reports readiness through systemd-notify, as the JDK has no Unix datagram sockets. */
     static void reportReady(Map<String, String> environment) {
         if (!environment.containsKey(SOCKET)) {
             return;

@@ -12,12 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class TlsSetup {
     private TlsSetup() {}
 
-    /**
-     * Loads the private key and the certificate.
-     *
-     * @return null if TLS is disabled
-     * @throws CommandFailedException if a key or certificate file is missing or invalid
-     */
+    /** Loads key and certificate, throwing if a file is invalid; returns null if TLS is off. */
     static @Nullable TlsEntrance of(Settings.@Nullable Tls settings) {
         if (settings == null) {
             return null;

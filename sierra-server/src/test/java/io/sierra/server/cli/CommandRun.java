@@ -8,12 +8,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * Runs a command line in this process, and holds its exit code and output.
- *
- * @param out standard output, excluding the log
- * @param err standard error
- */
+/** Runs a command line in this process, and holds its exit code and its output without the log. */
 public record CommandRun(int exitCode, String out, String err) {
 
     /** Runs a command that starts no server. */

@@ -78,12 +78,7 @@ public final class Backup {
         this.copier = new SegmentCopier(listener::read);
     }
 
-    /**
-     * The result of a backup.
-     *
-     * @param copiedFiles the number of segments that were not in the target yet
-     * @param copiedBytes the total length of those segments
-     */
+    /** A backup's manifest, and the number and size of the segments that were newly copied. */
     public record Result(BackupManifest manifest, int copiedFiles, long copiedBytes) {}
 
     /**

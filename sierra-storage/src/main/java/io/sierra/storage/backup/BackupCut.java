@@ -50,10 +50,8 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
     private static final long DOUBLE_COLLECT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * The part of a segment that is within the cut.
-     *
-     * @param identity a hash that is equal for segments with the same log and end, sealed or not
-     * @param isLast true for the last segment of its bucket in the cut
+     * The part of a segment within the cut; {@code isLast} marks the last one of its bucket. The
+     * {@code identity} hash is equal for segments with the same log and end, sealed or not.
      */
     record CutSegment(SegmentFile file, LogEnd logEnd, String identity, boolean isLast) {
         /** Creates an instance for the file generation that {@code store} reads. */

@@ -39,10 +39,8 @@ public record BackupManifest(
     /** The oldest readable version; version 1 lacked {@code of_one_instant}. */
     private static final int FORMAT_VERSION = 2;
 
-    /** The version for backups of a store that lists features. */
     private static final int FORMAT_VERSION_WITH_FEATURES = 3;
 
-    /** The version for backups with packed segment files. */
     private static final int FORMAT_VERSION_WITH_PACKED = 4;
 
     private static final String FORMAT_VERSION_FIELD = "format_version";
@@ -75,12 +73,7 @@ public record BackupManifest(
         }
     }
 
-    /**
-     * The end of a partition in the backup.
-     *
-     * @param events the number of events, which follows from the gapless sequences
-     * @param lastSequence the sequence of the last event
-     */
+    /** A partition's event count and last sequence in the backup; sequences have no gaps. */
     public record PartitionEnd(
             @JsonProperty("partition") int partitionId,
             @JsonProperty("events") long events,
@@ -120,11 +113,7 @@ public record BackupManifest(
         return store.listedFeatures().isEmpty() ? FORMAT_VERSION : FORMAT_VERSION_WITH_FEATURES;
     }
 
-    /**
-     * Parses a manifest.
-     *
-     * @throws IOException if the manifest is corrupt or has an unsupported format version
-     */
+    /** Parses a manifest; throws if it is corrupt or has an unsupported format version. */
     static BackupManifest parse(byte[] json, String file) throws IOException {
         try {
             JsonNode fields = JSON.readTree(json);

@@ -69,23 +69,14 @@ public final class BackupTarget implements AutoCloseable {
 
     private final Device device;
 
-    /**
-     * The manifests in a target.
-     *
-     * @param readable the readable manifests, oldest first
-     * @param problems an error message for each unreadable manifest
-     */
+    /** The readable manifests, oldest first, and an error message for each unreadable one. */
     public record Contents(List<BackupManifest> readable, List<String> problems) {}
 
     private BackupTarget(Device device) {
         this.device = device;
     }
 
-    /**
-     * Opens an existing backup target.
-     *
-     * @throws IOException if the directory is not a backup target
-     */
+    /** Opens an existing backup target; throws if the directory is not one. */
     public static BackupTarget open(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             throw new IOException(directory + ": no such directory");
@@ -132,9 +123,7 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
-    /**
-     * Rejects a directory with unrelated files, which could later be confused with backup files.
-     */
+    /** Rejects a directory with unrelated files, which could be confused with backup files. */
     private static void requireNoUnrelatedFiles(Device device) throws IOException {
         if (device.exists(STORE_ID)) return;
         if (device.exists("meta.json") || device.exists("buckets")) {
@@ -186,12 +175,7 @@ public final class BackupTarget implements AutoCloseable {
         return new Contents(List.copyOf(readable), List.copyOf(problems));
     }
 
-    /**
-     * Reads the manifest of a backup.
-     *
-     * @param id the backup's id, or empty for the newest backup
-     * @throws IOException if there is no such backup or its manifest is corrupt
-     */
+    /** Reads a backup's manifest, by default the newest; throws if it is missing or corrupt. */
     public BackupManifest manifest(Optional<String> id) throws IOException {
         List<String> names =
                 device.list(MANIFESTS).stream()
@@ -311,11 +295,7 @@ public final class BackupTarget implements AutoCloseable {
         return file.size() - (file.isPacked() ? FrameEncoder.lengthOfEmpty() : 0);
     }
 
-    /**
-     * Opens a segment copy for reading.
-     *
-     * @throws IOException if the file is missing or its length differs from the manifest
-     */
+    /** Opens a segment copy; throws if it is missing or its length differs from the manifest. */
     public DeviceFile open(SegmentCopy copy) throws IOException {
         DeviceFile file = device.openForReading(copy.file());
         if (logBytes(file) != copy.lengthBytes()) {

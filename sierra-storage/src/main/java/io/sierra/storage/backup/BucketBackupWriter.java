@@ -81,7 +81,6 @@ final class BucketBackupWriter implements AutoCloseable {
     /** The segment that is being written, or null until there is something new to write. */
     private @Nullable DeviceFile file;
 
-    /** True if {@link #tombstones} includes an expiry tombstone. */
     private boolean hasExpiries;
 
     /** True if the current segment has GONE frames, which stand in for expired events. */
@@ -90,11 +89,7 @@ final class BucketBackupWriter implements AutoCloseable {
     /** The last unexpired event of a partition. */
     record LastEvent(long sequence, EventId id) {}
 
-    /**
-     * Creates a writer that continues the previous backup.
-     *
-     * @param earlier the bucket's segments in the previous backup
-     */
+    /** Creates a writer that continues {@code earlier}, the previous backup's segments. */
     BucketBackupWriter(
             BackupTarget target,
             MetaFile store,
@@ -509,8 +504,7 @@ final class BucketBackupWriter implements AutoCloseable {
             open(); // even an empty bucket has a segment
         }
         if (hasGoneFrames || hasExpiries) {
-            // Seal the segment: only a sealed one can be packed, and its known end limits what
-            // corruption can lose.
+            // Only a sealed segment can be packed, and its known end bounds a loss to corruption.
             rollSegment();
         }
         completeSegment();

@@ -65,12 +65,7 @@ public final class EventBackup {
      */
     private record OvertakenPartition(int partitionId, long tombstonesEnd, boolean isIncomplete) {}
 
-    /**
-     * A consistent snapshot position, to which a backup can be extended.
-     *
-     * @param features the store's features at that position
-     * @param ends the exclusive end sequence of each partition
-     */
+    /** A consistent snapshot position: the store's features and each partition's exclusive end. */
     public record Cut(Set<String> features, List<Long> ends, boolean isOfOneInstant) {}
 
     private EventBackup(
@@ -84,12 +79,7 @@ public final class EventBackup {
     /** Supplies the events to back up. */
     @FunctionalInterface
     public interface Source {
-        /**
-         * Passes a partition's unexpired events to {@code receiver}, in sequence order.
-         *
-         * @param first the first sequence to read
-         * @param end the exclusive end sequence
-         */
+        /** Supplies unexpired events from {@code first} to {@code end} (exclusive), in order. */
         void read(int partitionId, long first, long end, Receiver receiver) throws IOException;
 
         /**
@@ -292,11 +282,7 @@ public final class EventBackup {
                 : manifest.segments().stream().filter(c -> c.bucketId() == bucketId).toList();
     }
 
-    /**
-     * Copies a partition up to {@code end} (exclusive).
-     *
-     * @param last the previous backup's last event, which the source must match, or null
-     */
+    /** Copies a partition up to {@code end}, checking that the source matches {@code last}. */
     private Optional<OvertakenPartition> copy(
             int partitionId,
             long end,

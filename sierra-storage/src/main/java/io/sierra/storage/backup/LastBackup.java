@@ -18,11 +18,7 @@ public final class LastBackup {
 
     private LastBackup() {}
 
-    /**
-     * Records the completion time of a backup in the store's directory.
-     *
-     * @throws IOException if the directory is not writable, which does not affect the backup
-     */
+    /** Records a backup's completion time in the store. A failure does not affect the backup. */
     public static void note(Path directory, Instant end) throws IOException {
         Path temporary = directory.resolve(NAME + ".tmp");
         Files.writeString(temporary, end + "\n");

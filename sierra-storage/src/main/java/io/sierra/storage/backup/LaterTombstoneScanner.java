@@ -59,7 +59,6 @@ final class LaterTombstoneScanner {
                         .thenComparingLong(EventPosition::sequence);
     }
 
-    /** An event's fingerprint and location. */
     private record LocatedFingerprint(
             EventPosition position, int segmentNumber, EventFingerprint fingerprint) {}
 
@@ -136,8 +135,7 @@ final class LaterTombstoneScanner {
             if (!collected.add(tombstone)) {
                 continue;
             }
-            // Erasures too need a tombstone, or a repair from this backup would restore the
-            // contents.
+            // Without a tombstone, a repair from this backup would undo an erasure.
             if (entry.getKey().sequence
                     > lastSequences.getOrDefault(entry.getKey().partitionId, -1L)) {
                 expiries.add(tombstone);

@@ -29,11 +29,7 @@ final class PinnedSegmentDevice implements Device {
         this.pins = pins;
     }
 
-    /**
-     * Returns a view of a store. Closing it releases the files and leaves the store open.
-     *
-     * @param pins selects the segment files to pin, by path
-     */
+    /** Returns a view that pins the selected paths. Closing it leaves the store open. */
     static StoreFiles of(StoreFiles store, Predicate<String> pins) {
         return StoreFiles.of(new PinnedSegmentDevice(store.device(), pins), store.meta());
     }

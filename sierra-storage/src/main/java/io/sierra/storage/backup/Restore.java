@@ -42,7 +42,6 @@ public final class Restore {
     private final SegmentCopier copier;
     private final boolean skipLaterDeletions;
 
-    /** Settings of the new store. */
     private MetaFile store;
 
     private TombstoneReplayer expiries = new TombstoneReplayer(BackupListener.NONE);
@@ -62,11 +61,7 @@ public final class Restore {
         this.copier = new SegmentCopier(listener::read);
     }
 
-    /**
-     * Opens and locks the directory to restore into.
-     *
-     * @throws IOException if the directory is not empty, or is locked by another process
-     */
+    /** Opens and locks the directory to restore into; throws if it is not empty or is locked. */
     public static Device openEmpty(Path directory) throws IOException {
         if (Files.exists(directory)) {
             try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
@@ -237,7 +232,6 @@ public final class Restore {
         requireNoProblems(problems);
     }
 
-    /** Applies the erasures that happened after the backup. */
     private void applyLaterErasures() throws IOException {
         LaterTombstoneScanner later = new LaterTombstoneScanner(source, manifest, listener);
         expiries = later.expiries();

@@ -29,20 +29,12 @@ public final class SegmentCopier {
     private final LongConsumer bytesRead;
     private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
 
-    /**
-     * Creates a copier.
-     *
-     * @param bytesRead called with the byte count after each read; may block to throttle the copy
-     */
+    /** Creates a copier that reports each read to {@code bytesRead}, which may block. */
     public SegmentCopier(LongConsumer bytesRead) {
         this.bytesRead = bytesRead;
     }
 
-    /**
-     * The result of a copy.
-     *
-     * @param problems descriptions of the unreadable ranges
-     */
+    /** The checksum of a copy, and a message for each unreadable range of its source. */
     public record Copied(String sha256, List<String> problems) {}
 
     /**
@@ -120,12 +112,7 @@ public final class SegmentCopier {
         return problem.isEmpty() ? Optional.empty() : Optional.of(problem);
     }
 
-    /**
-     * Verifies the header and frames of a segment file, and describes any corruption.
-     *
-     * @param name the name of the original file, for messages
-     * @param lengthBytes the exclusive end offset of the frames
-     */
+    /** Describes any corruption in a segment up to {@code lengthBytes}, under {@code name}. */
     public static List<String> verify(
             Device device, String path, SegmentId segment, String name, long lengthBytes)
             throws IOException {

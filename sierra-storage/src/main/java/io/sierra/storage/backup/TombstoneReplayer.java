@@ -47,11 +47,7 @@ final class TombstoneReplayer {
             "; WARNING: a later erasure did not cover the trimmed events; repeat EERASE if you"
                     + " meant to erase the whole stream";
 
-    /**
-     * A tombstone in a later backup.
-     *
-     * @param key the partition key of its stream; unused for a prefix tombstone
-     */
+    /** A tombstone in a later backup, with its stream's key, which a prefix does not use. */
     record Tombstone(Erasure erasure, PartitionKey key, TrimDetails details) {
         static Tombstone of(Erasure erasure, byte[] payload) throws IOException {
             return new Tombstone(
@@ -132,12 +128,7 @@ final class TombstoneReplayer {
         return trims.isEmpty() && prefixes.isEmpty() && erasures.isEmpty();
     }
 
-    /**
-     * Writes the tombstones, except in offline partitions.
-     *
-     * @param device the complete restored store, whose settings are {@code meta}
-     * @return the number of tombstones written
-     */
+    /** Writes the tombstones, except in offline partitions; returns the number written. */
     int applyTo(Device device, MetaFile meta) throws IOException {
         StoreOptions options =
                 StoreOptions.defaults()

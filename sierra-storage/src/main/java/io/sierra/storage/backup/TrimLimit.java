@@ -25,11 +25,7 @@ record TrimLimit(long beforeVersion, String reason) {
     /** A snapshot: its own version, and the last stream version that it covers. */
     private record SnapshotCoverage(long version, long coveredVersion) {}
 
-    /**
-     * Computes the trim limit of a stream.
-     *
-     * @param kinds the kinds of the stream's snapshots, in the restored backup and in later ones
-     */
+    /** Computes a stream's limit, given its snapshot kinds in the restored and later backups. */
     static TrimLimit of(RestoredStream stream, Set<String> kinds, EventReader reader)
             throws IOException {
         long head =
@@ -61,7 +57,6 @@ record TrimLimit(long beforeVersion, String reason) {
         return version < beforeVersion ? new TrimLimit(version, otherReason) : this;
     }
 
-    /** Returns the kinds of the snapshots that a stream has now. */
     static Set<String> kindsOf(RestoredStream stream, EventReader reader) throws IOException {
         Set<String> kinds = new HashSet<>();
         scan(
@@ -85,9 +80,7 @@ record TrimLimit(long beforeVersion, String reason) {
                 .orElse(-1);
     }
 
-    /**
-     * Returns, for each kind, the snapshot with the highest covered version, usually the newest.
-     */
+    /** Returns each kind's snapshot with the highest covered version, usually the newest. */
     private static Map<String, SnapshotCoverage> bestByKind(
             RestoredStream stream, @Nullable StreamId snapshots, EventReader reader)
             throws IOException {

@@ -58,11 +58,9 @@ final class BucketCheck implements LogWalk.Listener {
     private long bytes;
 
     /**
-     * Creates a check.
-     *
-     * @param indexes null for a scrub, which verifies only the checksums of indexes and skips the
-     *     part of the open segment that startup reads
-     * @param running whether a server has the store open
+     * Creates a check; {@code running} means that a server has the store open. Without {@code
+     * indexes} it is a scrub, which verifies only the checksums of indexes and skips the part of
+     * the open segment that startup reads.
      */
     BucketCheck(
             StoreFiles files,

@@ -1,11 +1,8 @@
 package io.sierra.storage.check;
 
 /**
- * The totals of a store check.
- *
- * @param streams counted per partition, so the same name in two partitions counts twice
- * @param bytes the number of bytes read
- * @param gone the number of expired events, which {@code events} excludes
+ * The totals of a store check. {@code gone} counts the expired events, which {@code events}
+ * excludes. A stream name that occurs in two partitions counts as two streams.
  */
 public record CheckCounts(
         long buckets,

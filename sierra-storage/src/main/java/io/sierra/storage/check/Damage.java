@@ -14,10 +14,8 @@ import org.jspecify.annotations.Nullable;
 public record Damage(long start, long end, String problem, @Nullable LostFrame header) {
 
     /**
-     * The header of a frame whose body is corrupt.
-     *
-     * @param lastLogIndex the entry's log index, or the last index that a LOST frame stands for
-     * @param endSequence the sequence after the frame's last event
+     * The header of a frame whose body is corrupt. {@code endSequence} is exclusive. For a LOST
+     * frame, {@code lastLogIndex} is that of the last entry it stands for.
      */
     public record LostFrame(
             int partitionId, long lastLogIndex, long firstSequence, long endSequence) {}

@@ -16,7 +16,6 @@ final class ExpectedIndexBuilder implements EventSink {
     private long events;
     private long lostEvents;
 
-    /** An event whose version its stream has already used. */
     private record DuplicateVersion(Event event, long expected) {}
 
     ExpectedIndexBuilder(ScannedIndex index) {

@@ -58,12 +58,7 @@ final class IndexComparison implements AutoCloseable {
 
     private record BadIndex(Problem problem, Run segments) {}
 
-    /**
-     * Creates a comparison for one bucket.
-     *
-     * @param scratch holds the temporary indexes that replace missing, corrupt or oversized ones
-     * @param heapBytes the heap budget for the index of one segment
-     */
+    /** Temporary indexes use up to {@code heapBytes} each, and otherwise {@code scratch}. */
     IndexComparison(
             StoreFiles files,
             int bucketId,
@@ -193,7 +188,6 @@ final class IndexComparison implements AutoCloseable {
         sources.add(index);
     }
 
-    /** Reports a stream version that a frame duplicates. */
     void reportDuplicateVersion(
             StreamKey key, int segment, long fileOffset, long expected, long actual)
             throws IOException {
@@ -372,7 +366,6 @@ final class IndexComparison implements AutoCloseable {
         }
     }
 
-    /** The id and location of an event. */
     private record LocatedEvent(
             String file, long fileOffset, int partitionId, long sequence, long high, long low) {
         /** Returns true if {@code other} is a later event with this id in the same partition. */

@@ -103,7 +103,6 @@ final class LogFindingCollector {
         addAt(FrameLocation.pack(frame.segment().segmentNumber(), frame.fileOffset()), problem);
     }
 
-    /** Records a problem with the frame at a {@link FrameLocation}. */
     void onProblem(long location, String problem) {
         addAt(location, problem);
     }

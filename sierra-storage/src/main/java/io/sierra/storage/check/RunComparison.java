@@ -38,11 +38,7 @@ final class RunComparison {
     /** The runs that were reported as corrupt. */
     private final Set<IndexCheck.Run> bad = new HashSet<>();
 
-    /**
-     * Creates a comparison that adds each valid run to {@code sources}.
-     *
-     * @param running whether a server has the store open, and may merge and delete runs
-     */
+    /** Adds valid runs to {@code sources}. A {@code running} server may merge and delete runs. */
     RunComparison(
             StoreFiles files,
             int bucketId,

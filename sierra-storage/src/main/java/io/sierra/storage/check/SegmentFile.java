@@ -22,9 +22,7 @@ public record SegmentFile(
         SEALED,
         /** The segment is the last one, and takes the appends. */
         OPEN,
-        /**
-         * The last segment has no header or checkpoint: it is being created, or a crash left it.
-         */
+        /** The last segment is still blank: it is being created, or a crash left it. */
         NOT_BEGUN,
         /** The segment's data is absent, but a later segment or an index proves that it existed. */
         MISSING

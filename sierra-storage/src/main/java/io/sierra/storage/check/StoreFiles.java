@@ -59,11 +59,7 @@ public final class StoreFiles implements AutoCloseable {
         this.meta = meta;
     }
 
-    /**
-     * Opens a data directory.
-     *
-     * @throws IOException if it holds no store, or a store with an unsupported format version
-     */
+    /** Opens a data directory; throws if it holds no store of a supported format version. */
     public static StoreFiles open(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             throw new IOException(directory + ": no such directory");
@@ -93,11 +89,7 @@ public final class StoreFiles implements AutoCloseable {
         return new StoreFiles(device, meta);
     }
 
-    /**
-     * Locks the store until {@link #close}, so that it can be modified.
-     *
-     * @throws IOException if another process holds the lock; the message names the process
-     */
+    /** Locks the store until {@link #close}; throws, naming the process, if it is in use. */
     public void lock() throws IOException {
         device.lock();
     }

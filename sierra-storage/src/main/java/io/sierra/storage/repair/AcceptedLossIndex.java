@@ -59,7 +59,6 @@ final class AcceptedLossIndex {
         return indexes.isEmpty();
     }
 
-    /** Returns true if the entry was accepted as lost. */
     boolean contains(FrameReader entry) {
         NavigableMap<Long, Long> lost = indexes.get(entry.partitionId());
         Map.Entry<Long, Long> before = lost == null ? null : lost.floorEntry(entry.logIndex());

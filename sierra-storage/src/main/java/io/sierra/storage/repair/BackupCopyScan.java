@@ -46,7 +46,6 @@ final class BackupCopyScan implements LogWalk.Listener {
     /** The time of the copy's last compaction, or 0 if there was none. */
     long erasedNanos;
 
-    /** True if the copy has expired events. */
     boolean hasExpired;
 
     /** True if the last frame is a log entry, not a durable end, so that more may have followed. */

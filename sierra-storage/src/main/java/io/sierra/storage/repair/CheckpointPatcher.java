@@ -102,7 +102,6 @@ final class CheckpointPatcher implements LogWalk.Listener {
         return patches;
     }
 
-    /** Returns the partitions that have lost no entries. */
     List<Integer> intactPartitions() {
         return partitionIds.stream().filter(this::isWhole).toList();
     }

@@ -177,7 +177,6 @@ final class LossPatchBuilder {
         }
     }
 
-    /** Describes the accepted losses for the report. */
     List<AcceptedLoss> losses(int bucketId, LongConsumer bytesRead) throws IOException {
         Set<StreamKey> keys = new HashSet<>();
         for (PlacedLoss placed : placedLosses) {

@@ -64,12 +64,7 @@ final class LossPlanner implements LogWalk.Listener {
     /** The losses assigned to holes, each with all its candidate holes. */
     private final Map<SegmentHole.Loss, List<SegmentHole>> placed = new LinkedHashMap<>();
 
-    /**
-     * Scans a bucket for losses.
-     *
-     * @param view the store with all patches from backups applied
-     * @param problems receives a message for each loss that cannot be accepted
-     */
+    /** Scans the patched {@code view} of a bucket; unacceptable losses go to {@code problems}. */
     LossPlanner(StoreFiles view, int bucketId, LongConsumer bytesRead, Consumer<String> problems)
             throws IOException {
         this.view = view;
@@ -264,9 +259,7 @@ final class LossPlanner implements LogWalk.Listener {
         return first.isPresent();
     }
 
-    /**
-     * Returns true if the loss fits in the hole, and the checkpoints that it enlarges still fit.
-     */
+    /** Returns true if the loss fits in the hole, and the checkpoints it enlarges still fit. */
     private boolean hasSpace(SegmentHole hole, SegmentHole.Loss loss) {
         hole.losses.add(loss);
         boolean fits =

@@ -23,7 +23,6 @@ final class LostVersionLookup {
     /** The corrupt frames, by partition and by the sequence of their first event. */
     private final Map<Integer, NavigableMap<Long, IndexedFrame>> frames = new HashMap<>();
 
-    /** A corrupt frame as the index describes it. */
     private record IndexedFrame(
             int partitionId,
             long firstSequence,

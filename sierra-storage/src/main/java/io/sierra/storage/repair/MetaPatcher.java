@@ -92,9 +92,7 @@ public final class MetaPatcher {
                         : inBackup);
     }
 
-    /**
-     * Returns true if a long stream id, which older releases misread, was added since the backup.
-     */
+    /** Returns true if a long stream id, which old releases misread, is newer than the backup. */
     private boolean hasNewLongId(BackupManifest backup) throws IOException {
         StoreFiles store = StoreFiles.of(device, backup.store());
         for (int bucketId = 0; bucketId < backup.store().bucketCount(); bucketId++) {

@@ -36,7 +36,6 @@ public record RepairPlan(
             patches = List.copyOf(patches);
         }
 
-        /** Returns true if the patches record an accepted loss. */
         boolean hasAcceptedLoss() {
             return patches.stream().anyMatch(SegmentPatch::isOfAcceptedLoss);
         }

@@ -29,7 +29,6 @@ final class SegmentHole {
     /** The losses whose LOST frames will be written into this hole. */
     final List<Loss> losses = new ArrayList<>();
 
-    /** A segment and its holes, if any. */
     static final class Segment {
         final SegmentFile file;
 

@@ -28,7 +28,6 @@ record SegmentPatch(
         }
     }
 
-    /** Supplies the bytes of a patch. */
     interface Bytes {
         /** Fills {@code target} with the bytes that start at this offset of the segment. */
         void read(ByteBuffer target, long fileOffset) throws IOException;
@@ -39,7 +38,6 @@ record SegmentPatch(
         givenUp = List.copyOf(givenUp);
     }
 
-    /** Creates a patch that restores no events. */
     SegmentPatch(long start, long end, Bytes bytes, Source source) {
         this(start, end, bytes, source, List.of(), List.of());
     }

@@ -69,12 +69,7 @@ final class SegmentPatcher {
     private final Consumer<String> problems;
     private final Map<Integer, AcceptedLossIndex> acceptedLossesByBucket = new HashMap<>();
 
-    /**
-     * Creates a patcher.
-     *
-     * @param view the store with the patches found so far
-     * @param problems receives a message for each unusable backup or copy
-     */
+    /** Patches on top of {@code view}, and reports unusable backups to {@code problems}. */
     SegmentPatcher(
             StoreFiles store,
             StoreFiles view,

@@ -3,11 +3,7 @@ package io.sierra.server.cli.cluster;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Optional;
 
-/**
- * A node's use of local disk and cold storage, from {@code INFO persistence}.
- *
- * @param problem the last cold storage error, or empty
- */
+/** A node's use of local disk and cold storage, and its last cold storage error (or ""). */
 record ColdStorageUsage(
         @JsonProperty("localBytes") long localBytes,
         @JsonProperty("archivedBytes") long archivedBytes,

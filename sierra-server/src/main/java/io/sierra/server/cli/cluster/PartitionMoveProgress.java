@@ -9,19 +9,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Progress of copying partitions to their new replicas.
- *
- * @param copied log entries that the new replicas already have
- * @param entries log entries that the new replicas need in total
- * @param unknown nodes with new replicas that did not respond
+ * How many log entries the new replicas of moving partitions have copied, and how many they need.
+ * The counts exclude the nodes in {@code unknown}, which did not respond.
  */
 record PartitionMoveProgress(long copied, long entries, List<Integer> unknown) {
-    /**
-     * Sums the progress of all moving partitions.
-     *
-     * @param moving the partitions that the queried node reports as moving
-     * @param statuses each node's view of the cluster, which includes that node's log positions
-     */
+    /** Sums the progress of the moving partitions, from the log positions each node reports. */
     static PartitionMoveProgress of(List<Partition> moving, Collection<ClusterStatus> statuses) {
         Map<Integer, ClusterStatus> byNode = new HashMap<>();
         statuses.forEach(status -> byNode.put(status.nodeIndex(), status));

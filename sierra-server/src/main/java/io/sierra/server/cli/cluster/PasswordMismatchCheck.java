@@ -19,8 +19,6 @@ final class PasswordMismatchCheck {
     /**
      * Connects to each node without credentials and returns a warning if only some nodes require
      * them. Logging in would not reveal this, since a node without a password accepts any password.
-     *
-     * @param nodes the nodes by index
      */
     static Optional<String> warning(Map<Integer, RemoteServer> nodes, Duration timeout) {
         SortedSet<Integer> with = new TreeSet<>();

@@ -216,9 +216,7 @@ final class StatusCommand extends RemoteCommand {
         }
     }
 
-    /**
-     * Checks whether a restart is safe, rechecking a lagging node that may be about to catch up.
-     */
+    /** Checks whether a restart is safe, rechecking a lagging node that may soon catch up. */
     private static NextRestart nextRestart(ClusterStatusClient client, List<ClusterStatus> statuses)
             throws InterruptedException {
         NextRestart next = client.nextRestart(statuses, statuses);

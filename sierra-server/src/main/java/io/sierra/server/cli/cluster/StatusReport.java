@@ -34,12 +34,7 @@ final class StatusReport {
     private final Function<Member, Contact> contacts;
     private final long nowMillis;
 
-    /**
-     * Creates a report from the view of one node.
-     *
-     * @param statuses the status of every node that responded, including {@code status}
-     * @param contacts returns the address at which a node was queried
-     */
+    /** Creates a report of one node's {@code status}, with the lag from all {@code statuses}. */
     StatusReport(
             ClusterStatus status,
             Collection<ClusterStatus> statuses,

@@ -15,10 +15,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The nodes that a resize has left without partitions. Their files still contain events, and
- * erasures no longer reach those files once the nodes are stopped.
- *
- * @param warnings by node, a warning if the node may not have applied all erasures yet
+ * The nodes that a resize has left without partitions, with a warning for each node that may have
+ * pending erasures. Their files still hold events, which cannot be erased once they are stopped.
  */
 record UnusedNodeReport(List<Integer> nodes, SortedMap<Integer, String> warnings) {
     /** Longer than the server's own timeout for unresponsive nodes. */

@@ -29,9 +29,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code sierradb backup}: backs up a store, which may be in use, from files or over the network.
- */
+/** {@code sierradb backup}: backs up a live or stopped store, from files or over the network. */
 @Command(
         name = "backup",
         description = {
@@ -159,7 +157,6 @@ final class BackupCommand extends StoreCommand {
         }
     }
 
-    /** Writes one backup into an open target. */
     private interface BackupAction {
         Backup.Result run(BackupTarget backups, BackupProgress progress) throws IOException;
     }

@@ -42,11 +42,7 @@ final class BackupProgress implements BackupListener {
         }
     }
 
-    /**
-     * Creates a listener that reports corruption to {@code err}.
-     *
-     * @param bytesPerSecond maximum read rate, or {@link ReadThrottle#UNLIMITED}
-     */
+    /** Creates a listener that reports corruption to {@code err} and limits the read rate. */
     BackupProgress(PrintWriter err, Progress progress, long bytesPerSecond) {
         this.err = err;
         this.progress = progress;
@@ -103,9 +99,7 @@ final class BackupProgress implements BackupListener {
         skipped.print("skipped deletions from later backups", out);
     }
 
-    /**
-     * Prints a note if the backup is not a point-in-time snapshot, as is usual on a busy server.
-     */
+    /** Prints a note if the backup is not a point-in-time snapshot, as is usual under load. */
     static void printConsistencyNote(BackupManifest manifest, PrintWriter out) {
         if (!manifest.isOfOneInstant()) {
             out.println(

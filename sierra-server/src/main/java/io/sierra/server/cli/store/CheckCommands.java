@@ -25,7 +25,6 @@ final class CheckCommands {
 
     private CheckCommands() {}
 
-    /** The options and control flow that both commands share. */
     private abstract static class CheckCommand extends StoreCommand {
         @Option(names = "--json", description = "Print the result as one JSON object.")
         private boolean json;

@@ -33,11 +33,7 @@ final class CheckReport implements CheckListener {
     private long findingCount;
     private long readBytes;
 
-    /**
-     * Creates a report that prints findings to {@code out}.
-     *
-     * @param bytesPerSecond maximum read rate, or {@link ReadThrottle#UNLIMITED}
-     */
+    /** Creates a report that prints findings to {@code out} and limits the read rate. */
     CheckReport(
             PrintWriter out,
             Progress progress,

@@ -13,10 +13,8 @@ interface FramePrinter {
     /** Prints the frame reader's current event. */
     void event(String file, FrameReader frame) throws IOException;
 
-    /** Prints a corrupt byte range. */
     void damage(String file, Damage damage) throws IOException;
 
-    /** Reports a missing segment file. */
     void missing(String file) throws IOException;
 
     /** Prints the offset at which a segment's log ends, and whether a torn write follows. */

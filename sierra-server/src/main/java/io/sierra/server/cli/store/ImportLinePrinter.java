@@ -21,12 +21,7 @@ final class ImportLinePrinter implements FramePrinter {
     private final JsonGenerator json;
     private final boolean withVersions;
 
-    /**
-     * Creates a printer.
-     *
-     * @param withVersions whether to print stream versions, which import needs to resolve
-     *     tombstones if streams may have gaps
-     */
+    /** Set {@code withVersions} if streams may have gaps: import needs them for tombstones. */
     ImportLinePrinter(PrintWriter out, boolean withVersions) throws IOException {
         this.withVersions = withVersions;
         this.out = out;

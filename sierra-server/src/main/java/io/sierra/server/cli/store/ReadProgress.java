@@ -24,7 +24,6 @@ final class ReadProgress implements LongConsumer {
         progress.update(readBytes, Math.min(1, (double) readBytes / plannedBytes));
     }
 
-    /** Removes the progress line. */
     synchronized void end() {
         progress.clear();
     }

@@ -3,11 +3,7 @@ package io.sierra.server.cli.store;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * Limits the read rate.
- *
- * @param bytesPerSecond maximum read rate, or {@link #UNLIMITED}
- */
+/** Limits reads to {@code bytesPerSecond}, unless that is {@link #UNLIMITED}. */
 record ReadThrottle(long bytesPerSecond) {
     static final long UNLIMITED = 0;
 

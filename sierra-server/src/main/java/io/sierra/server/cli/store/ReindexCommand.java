@@ -45,7 +45,6 @@ final class ReindexCommand extends StoreCommand {
         super(host);
     }
 
-    /** The sealed segments to reindex, by bucket. */
     private record ReindexPlan(Map<Integer, List<SegmentFile>> sealed) {
         long lengthBytes() {
             return sealed.values().stream()

@@ -39,9 +39,7 @@ final class SegmentDumper {
     /** True when dumping frames, false when dumping the events of a partition or stream. */
     private boolean isFrameDump;
 
-    /**
-     * File offsets of replaced log entries in the current segment, which compaction will remove.
-     */
+    /** File offsets of the segment's replaced log entries, which compaction will remove. */
     private Set<Long> replacedOffsets = Set.of();
 
     /** The requested range, both ends inclusive. */
@@ -51,12 +49,7 @@ final class SegmentDumper {
         }
     }
 
-    /**
-     * Creates a dumper.
-     *
-     * @param range the file offsets, partition sequences or stream versions to print
-     * @param withEvents whether to print the events inside each frame
-     */
+    /** Creates a dumper for a range of file offsets, partition sequences or stream versions. */
     SegmentDumper(FramePrinter printer, Range range, boolean withEvents, ReadProgress progress) {
         this.printer = printer;
         this.range = range;
@@ -70,16 +63,13 @@ final class SegmentDumper {
         return foundCorruption;
     }
 
-    /** Receives each intact frame of a scan. */
     private interface FrameHandler {
         void handle(String file, FrameReader frame) throws IOException;
     }
 
     /**
-     * Prints the frames of one segment file, which need not be in a store.
-     *
-     * @param store the store that the file belongs to, or null if the user specified none
-     * @param onIsolated called if events are printed without the tombstones of other segments
+     * Prints the frames of one segment file; {@code store} is null if the user specified none.
+     * Calls {@code onIsolated} if events are printed without the tombstones of other segments.
      */
     void file(Path path, @Nullable Path store, Runnable onIsolated) throws IOException {
         isFrameDump = true;

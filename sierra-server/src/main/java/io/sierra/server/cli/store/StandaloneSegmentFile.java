@@ -24,11 +24,7 @@ import java.util.stream.Stream;
 
 /** A segment file that is read by its path, without opening a store or a backup target. */
 record StandaloneSegmentFile(Path path, SegmentId id) {
-    /**
-     * Reads the segment id from the file's header.
-     *
-     * @throws CorruptSegmentException if the file has no valid segment header
-     */
+    /** Reads the segment id from the file; throws CorruptSegmentException on a bad header. */
     static StandaloneSegmentFile of(Path path) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES);
         try (DeviceFile file = open(path)) {
@@ -38,11 +34,7 @@ record StandaloneSegmentFile(Path path, SegmentId id) {
         }
     }
 
-    /**
-     * Opens a scan of the segment's frames.
-     *
-     * @param name the file name to use in messages
-     */
+    /** Opens a scan of the segment's frames, using {@code name} in messages. */
     FrameScan scan(String name, ReadProgress progress) throws IOException {
         DeviceFile file = open(path);
         progress.plan(file.size());

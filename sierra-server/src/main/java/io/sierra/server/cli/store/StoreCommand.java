@@ -37,11 +37,7 @@ public abstract class StoreCommand extends ToolCommand {
         return directory != null;
     }
 
-    /**
-     * Returns the data directory, and prints any warnings about the settings.
-     *
-     * @throws SettingsException if the settings are invalid
-     */
+    /** Loads the settings, prints any warnings about them, and returns the data directory. */
     protected final Path dataDirectory() throws SettingsException {
         SettingsLoader.Loaded loaded =
                 SettingsLoader.load(
@@ -51,12 +47,10 @@ public abstract class StoreCommand extends ToolCommand {
         return loaded.settings().directory();
     }
 
-    /** Opens the store in {@link #dataDirectory}. */
     final StoreFiles openStore() throws IOException, SettingsException {
         return StoreFiles.open(dataDirectory());
     }
 
-    /** Resolves a path argument against the working directory. */
     final Path inWorkingDirectory(Path path) {
         return host.workingDirectory().resolve(path);
     }

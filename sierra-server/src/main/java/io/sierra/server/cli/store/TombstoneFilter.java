@@ -45,9 +45,7 @@ final class TombstoneFilter {
         this.progress = progress;
     }
 
-    /**
-     * Returns the frame as it will be after compaction: unchanged, or a copy without deleted data.
-     */
+    /** Returns the frame as compaction will leave it: unchanged, or without deleted data. */
     FrameReader applyTo(FrameReader frame) {
         if (!hidden.concernAny(frame)) {
             return frame;
@@ -106,9 +104,7 @@ final class TombstoneFilter {
         return first;
     }
 
-    /**
-     * Loads all tombstones, even applied ones, because a file may be a copy from before compaction.
-     */
+    /** Loads even applied tombstones, because a file may be a copy from before compaction. */
     void loadAll(List<StandaloneSegmentFile> log) throws IOException {
         for (StandaloneSegmentFile segment : log) {
             read(segment.scan(segment.path().toString(), progress), _ -> 0);
@@ -127,8 +123,7 @@ final class TombstoneFilter {
                     FrameReader entry = scan.frame();
                     NavigableMap<Long, Erasure> log =
                             inLog.computeIfAbsent(entry.partitionId(), _ -> new TreeMap<>());
-                    // On a replica, an entry replaces all uncommitted entries from its log index
-                    // on.
+                    // On a replica, an entry replaces uncommitted ones from its log index on.
                     log.tailMap(entry.logIndex()).clear();
                     Erasure tombstone = Erasure.in(entry);
                     if (tombstone != null

@@ -1,7 +1,6 @@
 /**
- * The subcommands that check, back up, restore, repair and inspect the files of a store. They are
- * thin front ends to the storage module. Start with {@link
- * io.sierra.server.cli.store.StoreCommand}, their base class.
+ * The subcommands that check, back up, restore, repair and inspect the files of a store. Start with
+ * {@link io.sierra.server.cli.store.StoreCommand}, their base class.
  */
 @NullMarked
 package io.sierra.server.cli.store;

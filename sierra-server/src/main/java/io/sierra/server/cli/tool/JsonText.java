@@ -38,11 +38,7 @@ public final class JsonText {
         }
     }
 
-    /**
-     * Encodes a string as UTF-8.
-     *
-     * @throws CharacterCodingException if the string has an unpaired surrogate, as JSON allows
-     */
+    /** Encodes a string as UTF-8; throws on an unpaired surrogate, which JSON can express. */
     public static byte[] encode(String text) throws CharacterCodingException {
         ByteBuffer buffer = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
         byte[] bytes = new byte[buffer.remaining()];

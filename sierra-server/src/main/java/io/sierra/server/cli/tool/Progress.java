@@ -7,10 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/**
- * A single-line progress bar for long-running commands. Prints nothing without a terminal, because
- * cron mails all output.
- */
+/** A one-line progress bar. Prints nothing without a terminal, because cron mails all output. */
 public final class Progress {
     private static final long REDRAW_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final String CLEARED_LINE = "\r\033[K";
@@ -41,11 +38,7 @@ public final class Progress {
     private long lastRedrawNanos;
     private boolean isDrawn;
 
-    /**
-     * Creates a progress bar on {@code out}.
-     *
-     * @param isTerminal whether {@code out} is a terminal; evaluated only when a redraw is due
-     */
+    /** Creates a progress bar; {@code isTerminal} is evaluated only when a redraw is due. */
     public Progress(
             PrintWriter out, Unit unit, BooleanSupplier isTerminal, LongSupplier nanoClock) {
         this.out = out;
@@ -73,11 +66,7 @@ public final class Progress {
                 System::nanoTime);
     }
 
-    /**
-     * Redraws the progress bar, at most every 200 ms.
-     *
-     * @param fraction the completed share, from 0 to 1, or NaN if unknown
-     */
+    /** Redraws the bar at most every 200 ms; {@code fraction} is 0 to 1, or NaN if unknown. */
     public void update(long count, double fraction) {
         long now = nanoClock.getAsLong();
         if (now - lastRedrawNanos >= REDRAW_INTERVAL_NANOS) {

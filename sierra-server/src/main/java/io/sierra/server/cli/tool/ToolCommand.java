@@ -17,7 +17,6 @@ import picocli.CommandLine.Spec;
         exitCodeListHeading = "%nExit codes:%n",
         footerHeading = "%nExamples:%n")
 public abstract class ToolCommand implements Callable<Integer> {
-    /** Moves the cursor to the top left corner and clears the screen. */
     private static final String CLEAR_SCREEN = "\u001b[H\u001b[J";
 
     @Spec private @Nullable CommandSpec spec;

@@ -44,18 +44,14 @@ final class CheckpointImporter {
     /** Beyond this many categories, events are no longer distinguished by stream prefix. */
     private static final int MAX_CATEGORIES = 100_000;
 
-    /**
-     * A category of events in the source store, used to tell which consumers they concern.
-     *
-     * @param streamPrefix the leading letters of the events' stream ids
-     */
+    /** The source store's events with one partition, name and leading letters of stream id. */
     private record EventCategory(int partition, String name, String streamPrefix) {}
 
     /** By category, the sequence after the last event, or the count if lines have no positions. */
     private final Map<EventCategory, Long> ends = new HashMap<>();
 
     /** The newest checkpoint line of each consumer's stream. */
-    private final Map<String, ImportBatch.ImportItem> newest = new TreeMap<>();
+    private final Map<String, ImportBatch.Item> newest = new TreeMap<>();
 
     /** Returns true if the line holds a checkpoint, in the format that export writes. */
     static boolean isCheckpointLine(ChunkedBuffer line) {
@@ -76,12 +72,10 @@ final class CheckpointImporter {
         }
     }
 
-    /**
-     * Consumes a checkpoint line and returns true; for any other line, counts it and returns false.
-     */
-    boolean collect(EventFile.LineLocation location, EventLine event) {
+    /** Keeps a checkpoint line and returns true; counts any other line and returns false. */
+    boolean collect(EventFile.Location location, EventLine event) {
         if (PositionStreams.hasPositions(event.stream(), event.name())) {
-            newest.put(event.stream(), new ImportBatch.ImportItem(location, event));
+            newest.put(event.stream(), new ImportBatch.Item(location, event));
             return true;
         }
         if (event.isErased() && PositionStreams.isOne(event.stream())) {
@@ -129,14 +123,10 @@ final class CheckpointImporter {
         return count == 0 ? "" : "up to %,d events: %s".formatted(count, String.join(", ", names));
     }
 
-    /**
-     * Requires that every consumer was caught up or has its own checkpoint in the target.
-     *
-     * @throws CommandFailedException listing the other consumers and their unprocessed events
-     */
+    /** Throws if a consumer had unprocessed events and has no own checkpoint in the target. */
     void requireCaughtUp(ReconnectingClient link) throws IOException {
         List<String> unfinished = new ArrayList<>();
-        for (ImportBatch.ImportItem item : newest.values()) {
+        for (ImportBatch.Item item : newest.values()) {
             ExportedCheckpoint state = ExportedCheckpoint.of(item.event());
             String unprocessed = state == null ? "" : describeUnprocessed(state);
             if (!unprocessed.isEmpty() && !hasOwnCheckpoint(item.event(), link)) {
@@ -160,7 +150,7 @@ final class CheckpointImporter {
      * @param unfinished null to give no checkpoint to consumers with unprocessed events
      * @param warn receives a message for each consumer whose existing checkpoint is kept
      */
-    List<ImportBatch.ImportItem> translate(
+    List<ImportBatch.Item> translate(
             Map<Integer, Long> storedEnds,
             @Nullable ResumePosition unfinished,
             ReconnectingClient link,
@@ -169,8 +159,8 @@ final class CheckpointImporter {
         long[] start = new long[link.ask(RespClient::partitionCount)];
         long[] end = start.clone();
         storedEnds.forEach((partition, next) -> end[partition] = next);
-        List<ImportBatch.ImportItem> translated = new ArrayList<>();
-        for (ImportBatch.ImportItem item : newest.values()) {
+        List<ImportBatch.Item> translated = new ArrayList<>();
+        for (ImportBatch.Item item : newest.values()) {
             EventLine line = item.event();
             ExportedCheckpoint state = ExportedCheckpoint.of(line);
             if (state == null) {
@@ -187,16 +177,14 @@ final class CheckpointImporter {
                                 isAtEnd ? end : start,
                                 id -> isAtEnd ? findPosition(id, link) : null);
                 translated.add(
-                        new ImportBatch.ImportItem(
+                        new ImportBatch.Item(
                                 item.location(), line.withContents(payload, BY_IMPORT)));
             }
         }
         return translated;
     }
 
-    /**
-     * Returns true if the consumer itself, not an import, wrote a checkpoint in the target store.
-     */
+    /** Returns true if the target has a checkpoint written by the consumer, not by an import. */
     private static boolean hasOwnCheckpoint(EventLine line, ReconnectingClient link)
             throws IOException {
         StreamRef stream = StreamRef.of(line);

@@ -15,10 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/**
- * A growable byte buffer made of fixed-size blocks. A single array would be copied as it grows, so
- * a long line would be in memory several times.
- */
+/** A byte buffer that grows in blocks, so that a long line is never copied by a resize. */
 final class ChunkedBuffer extends OutputStream {
     private static final int BLOCK_BYTES = 4_096;
 
@@ -59,7 +56,6 @@ final class ChunkedBuffer extends OutputStream {
         return blocks.get(index / BLOCK_BYTES)[index % BLOCK_BYTES];
     }
 
-    /** Removes the last byte if it equals {@code expected}. */
     void removeLast(char expected) {
         if (lengthBytes > 0 && at(lengthBytes - 1) == expected) {
             lengthBytes--;
@@ -92,10 +88,7 @@ final class ChunkedBuffer extends OutputStream {
         }
     }
 
-    /**
-     * Counts the UTF-8 characters that start before the offset {@code end}, which may be past the
-     * end of the buffer.
-     */
+    /** Counts the UTF-8 characters that start before {@code end}, which may be past the end. */
     int countCharacters(int end) {
         int count = 0;
         for (int i = 0; i < Math.min(end, lengthBytes); i++) {

@@ -4,11 +4,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user name and password with which a command logs in. The password comes from the environment,
- * because all users of a machine can see command-line arguments.
- *
- * @param user null for the default user
- * @param password null to connect without logging in
+ * A user name (null for the default user) and password (null for no login). The password comes from
+ * the environment, because all users of a machine can see command-line arguments.
  */
 public record Credentials(@Nullable String user, @Nullable String password) {
     /** The environment variable with the password, the same as for redis-cli. */
@@ -19,11 +16,7 @@ public record Credentials(@Nullable String user, @Nullable String password) {
 
     static final Credentials NONE = new Credentials(null, null);
 
-    /**
-     * Creates credentials with the password from the environment.
-     *
-     * @param user null for the default user
-     */
+    /** Creates credentials with the password from the environment; null is the default user. */
     public static Credentials of(@Nullable String user, Map<String, String> environment) {
         String password = environment.get(VARIABLE);
         return new Credentials(

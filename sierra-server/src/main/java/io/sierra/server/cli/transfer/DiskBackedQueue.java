@@ -20,7 +20,7 @@ final class DiskBackedQueue implements AutoCloseable {
 
     DiskBackedQueue() throws IOException {}
 
-    void add(ImportBatch.ImportItem item) throws IOException {
+    void add(ImportBatch.Item item) throws IOException {
         EventLine event = item.event();
         Long timestamp = event.timestampMillis();
         out.writeUTF(item.location().file());
@@ -48,29 +48,29 @@ final class DiskBackedQueue implements AutoCloseable {
     }
 
     /** Removes and returns the next batch of lines, which is empty at the end. */
-    List<ImportBatch.ImportItem> takeBatch() throws IOException {
+    List<ImportBatch.Item> takeBatch() throws IOException {
         if (in == null) {
             out.flush();
             in = new DataInputStream(new BufferedInputStream(file.input()));
         }
-        List<ImportBatch.ImportItem> items = new ArrayList<>();
+        List<ImportBatch.Item> items = new ArrayList<>();
         long bytes = 0;
         for (; size > 0 && Importer.hasCapacity(items, bytes); size--) {
-            ImportBatch.ImportItem item = read(in);
+            ImportBatch.Item item = read(in);
             bytes += item.event().payload().length + item.event().metadata().length;
             items.add(item);
         }
         return items;
     }
 
-    private static ImportBatch.ImportItem read(DataInputStream in) throws IOException {
-        EventFile.LineLocation location = new EventFile.LineLocation(in.readUTF(), in.readLong());
+    private static ImportBatch.Item read(DataInputStream in) throws IOException {
+        EventFile.Location location = new EventFile.Location(in.readUTF(), in.readLong());
         String stream = in.readUTF();
         String name = in.readUTF();
         String id = in.readUTF();
         String key = in.readUTF();
         String timestamp = in.readUTF();
-        return new ImportBatch.ImportItem(
+        return new ImportBatch.Item(
                 location,
                 new EventLine(
                         stream,

@@ -26,9 +26,8 @@ final class ErasureImporter {
     private static final Set<String> EXPIRY_EVENT_NAMES =
             Set.of(Expiry.Trim.EVENT_NAME, Expiry.Prefix.EVENT_NAME);
 
-    /** A tombstone line and the stream versions that it erases. */
     private record PendingErasure(
-            ImportBatch.ImportItem item,
+            ImportBatch.Item item,
             String stream,
             @Nullable UUID key,
             VersionMapping.Range versions) {}
@@ -41,7 +40,6 @@ final class ErasureImporter {
         this.tombstones = tombstones;
     }
 
-    /** Returns true if the line is an erasure tombstone. */
     static boolean isErasureTombstone(EventLine event) {
         return event.name().equals(Erasure.EVENT_NAME) && isInTombstoneStream(event);
     }
@@ -56,12 +54,8 @@ final class ErasureImporter {
                 event.stream().getBytes(StandardCharsets.UTF_8), Erasure.STREAM.utf8());
     }
 
-    /**
-     * Queues an erasure tombstone.
-     *
-     * @param streams maps the tombstone's partition key to the key in the target store
-     */
-    void add(EventFile.LineLocation location, EventLine event, PartitionKeyMapper streams)
+    /** Queues an erasure tombstone, with its partition key mapped to the target store. */
+    void add(EventFile.Location location, EventLine event, PartitionKeyMapper streams)
             throws BadLineException {
         Erasure erasure = Erasure.parse(0, 0, 0, 0, event.payload());
         if (erasure == null || erasure.expiry() != null) {
@@ -72,8 +66,7 @@ final class ErasureImporter {
         VersionMapping.Range versions =
                 new VersionMapping.Range(erasure.firstVersion(), erasure.lastVersion());
         erasures.add(
-                new PendingErasure(
-                        new ImportBatch.ImportItem(location, event), stream, key, versions));
+                new PendingErasure(new ImportBatch.Item(location, event), stream, key, versions));
     }
 
     /** Registers a line before it is stored or skipped. */
@@ -95,16 +88,11 @@ final class ErasureImporter {
         }
     }
 
-    /**
-     * Erases the events that the queued tombstones name, if they exist in the target store.
-     *
-     * @param onRejected receives each tombstone that the server rejects, with the reason
-     * @return the number of erased events
-     */
+    /** Runs the queued erasures, reporting rejected ones; returns the number of events erased. */
     long applyAll(
             ReconnectingClient link,
             RetryBackoff backoff,
-            BiConsumer<ImportBatch.ImportItem, String> onRejected)
+            BiConsumer<ImportBatch.Item, String> onRejected)
             throws IOException {
         long events = 0;
         for (PendingErasure pending : erasures) {
@@ -156,9 +144,7 @@ final class ErasureImporter {
                 : List.of(new VersionMapping.Range(old.first(), last));
     }
 
-    /**
-     * Returns the version before the first event in the range that is newer than {@code millis}.
-     */
+    /** Returns the version before the range's first event that is newer than {@code millis}. */
     private static long lastVersionUntil(
             long millis, StreamRef stream, VersionMapping.Range range, ReconnectingClient link)
             throws IOException {

@@ -28,7 +28,7 @@ final class EventFile implements AutoCloseable {
     private final LineReader lines;
     private final long lengthBytes;
 
-    record LineLocation(String file, long lineNumber) {
+    record Location(String file, long lineNumber) {
         @Override
         public String toString() {
             return file + ", line " + lineNumber;
@@ -45,11 +45,7 @@ final class EventFile implements AutoCloseable {
         lines = new LineReader(text, MAX_LINE_BYTES);
     }
 
-    /**
-     * Opens a file.
-     *
-     * @throws CommandFailedException if the file has a known but unsupported format
-     */
+    /** Opens a file; throws CommandFailedException if it has an {@link UnsupportedFormat}. */
     static EventFile open(Path file) throws IOException {
         return validateFormat(
                 new EventFile(
@@ -99,12 +95,7 @@ final class EventFile implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the next line without its terminator, or null at the end of the file.
-     *
-     * @throws IOException if the file cannot be read or decompressed; the message names the line
-     * @throws BadLineException if the line is too long; the next call skips to the following line
-     */
+    /** Like {@link LineReader#next}, but an I/O error names the file and the line number. */
     @Nullable ChunkedBuffer readLine() throws IOException, BadLineException {
         try {
             return lines.next();
@@ -125,9 +116,8 @@ final class EventFile implements AutoCloseable {
         return source;
     }
 
-    /** Returns the location of the last line that was read. */
-    LineLocation location() {
-        return new LineLocation(name, lines.lineNumber());
+    Location location() {
+        return new Location(name, lines.lineNumber());
     }
 
     /** Returns the fraction of the file read so far, or NaN if the length is unknown. */

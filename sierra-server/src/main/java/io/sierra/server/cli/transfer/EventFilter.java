@@ -45,9 +45,7 @@ final class EventFilter {
     private long skippedUserEvents;
     private boolean hasStreamOption;
 
-    /**
-     * Records that {@code --stream} was given, which allows exporting a consumer group's stream.
-     */
+    /** Records that {@code --stream} was given, so a consumer group's stream may be exported. */
     void onNamedStream() {
         hasStreamOption = true;
     }
@@ -57,7 +55,6 @@ final class EventFilter {
         return firstMillis >= endMillis;
     }
 
-    /** Returns true if the event should be exported. */
     boolean matches(RespValue.Dictionary event) throws IOException {
         long timestampMillis = event.number("timestamp");
         boolean isMatch =

@@ -29,23 +29,15 @@ final class EventIdGenerator {
     private final MessageDigest sha256 = newSha256();
 
     /**
-     * Creates a generator for one file.
-     *
-     * @param source distinguishes identical lines in different files; empty gives the ids of older
-     *     releases, which had no source name
-     * @param keyRule the target store's rule for partition keys
+     * Creates a generator for one file. The {@code source} name distinguishes identical lines in
+     * different files; an empty name gives the ids of older releases.
      */
     EventIdGenerator(String source, KeyRule keyRule) {
         this.source = source.getBytes(StandardCharsets.UTF_8);
         this.keyRule = keyRule;
     }
 
-    /**
-     * Returns the id for the event in a line.
-     *
-     * @param line the line's bytes, without the line terminator
-     * @throws CommandFailedException if the heap is too small for this many lines
-     */
+    /** Returns the id for a line (without terminator); throws if the heap is too small. */
     UUID of(EventLine event, ChunkedBuffer line) {
         sha256.update(event.stream().getBytes(StandardCharsets.UTF_8));
         sha256.update((byte) 0); // separator: no stream id contains a zero byte
@@ -63,9 +55,7 @@ final class EventIdGenerator {
         return EventId.derive(sha256.digest(source), hashOf(event)).toUuid();
     }
 
-    /**
-     * Fails with a clear message if growing the table would run out of heap and end the process.
-     */
+    /** Fails with a clear message if growing the table would run out of heap. */
     private void requireHeapSpace() {
         long grownBytes = 3L * occurrences.capacity() * ENTRY_BYTES; // the old and the new table
         boolean isFull = occurrences.size() >= occurrences.resizeThreshold();

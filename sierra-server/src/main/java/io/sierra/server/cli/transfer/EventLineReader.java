@@ -24,11 +24,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses one line of JSON into an event.
- *
- * <p>The JSON text of {@code payload} and {@code metadata} is stored verbatim, except that a string
- * is stored as its contents and null as no bytes. Binary data uses {@code payload_base64} and
- * {@code metadata_base64}.
+ * Parses one line of JSON into an event. The JSON of {@code payload} and {@code metadata} is stored
+ * verbatim, except that a string is stored as its contents and null as no bytes. Binary data uses
+ * {@code payload_base64} and {@code metadata_base64}.
  */
 final class EventLineReader {
     /** The field that holds the original name of an erased event. */
@@ -85,13 +83,7 @@ final class EventLineReader {
         this.timestampUnit = timestampUnit;
     }
 
-    /**
-     * Parses the event in a line.
-     *
-     * @param timestampUnit the unit of numeric timestamps, or null to assume milliseconds and
-     *     reject implausible values
-     * @throws BadLineException if the line is not a valid event
-     */
+    /** Parses a line. Without a unit, a numeric timestamp must be plausible as milliseconds. */
     static EventLine read(ChunkedBuffer line, @Nullable TimestampUnit timestampUnit)
             throws BadLineException {
         if (!line.isUtf8()) {

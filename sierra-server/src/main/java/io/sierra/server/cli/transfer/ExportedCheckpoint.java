@@ -36,21 +36,12 @@ sealed interface ExportedCheckpoint {
     /** Returns the first sequence of the partition that the consumer has not processed. */
     long next(int partition);
 
-    /**
-     * Returns true if the consumer may be interested in events with this name and stream prefix.
-     *
-     * @param idPrefix the leading letters of the events' stream ids
-     */
+    /** Returns true if the consumer may process events with this name and stream id prefix. */
     boolean selects(String name, String idPrefix);
 
-    /**
-     * Serializes this consumer's state with new positions, one for each partition.
-     *
-     * @param locator locates parked events in the target store
-     */
+    /** Serializes this consumer's state with new positions, and relocates its parked events. */
     byte[] at(long[] positions, EventLocator locator) throws IOException;
 
-    /** Locates events by id. */
     @FunctionalInterface
     interface EventLocator {
         /** Returns the position as "partition.sequence", or null if there is no such event. */
@@ -107,8 +98,7 @@ sealed interface ExportedCheckpoint {
 
         @Override
         public boolean selects(String name, String idPrefix) {
-            // The format is a revision, then one line per selection: order-* OrderPlaced:2
-            // OrderPaid:1
+            // A revision, then one line per selection: order-* OrderPlaced:2 OrderPaid:1
             List<String> lines = properties.getProperty(SELECTIONS, "").lines().skip(1).toList();
             return lines.isEmpty() // the selections are not recorded
                     || lines.stream().anyMatch(line -> selects(line, name, idPrefix));

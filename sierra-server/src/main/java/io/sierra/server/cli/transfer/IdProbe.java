@@ -11,7 +11,6 @@ import java.util.List;
  * events that are not yet compacted.
  */
 final class IdProbe {
-    /** An expected version that no stream reaches. */
     static final long IMPOSSIBLE_VERSION = Long.MAX_VALUE;
 
     /** The result for an event that is not stored. */

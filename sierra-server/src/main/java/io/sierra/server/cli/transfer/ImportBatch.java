@@ -48,21 +48,17 @@ final class ImportBatch {
 
     private static final long EMPTY = -1;
 
-    /**
-     * An event to import, with the location of its line.
-     *
-     * @param isAdjusted true for a snapshot whose covered version was changed from the file's
-     */
-    record ImportItem(EventFile.LineLocation location, EventLine event, boolean isAdjusted) {
-        ImportItem(EventFile.LineLocation location, EventLine event) {
+    /** An event and its line; {@code isAdjusted} marks a snapshot whose version was changed. */
+    record Item(EventFile.Location location, EventLine event, boolean isAdjusted) {
+        Item(EventFile.Location location, EventLine event) {
             this(location, event, /* isAdjusted= */ false);
         }
     }
 
-    private final BiConsumer<ImportItem, String> onRejected;
+    private final BiConsumer<Item, String> onRejected;
     private final ObjLongConsumer<EventLine> onStored;
-    private final Predicate<ImportItem> wasReached;
-    private List<ImportItem> pending;
+    private final Predicate<Item> wasReached;
+    private List<Item> pending;
 
     /** Indexes in {@link #pending} of the lines that the current attempt only probes. */
     private final BitSet probed = new BitSet();
@@ -76,12 +72,8 @@ final class ImportBatch {
     /** By partition, the sequence after the last stored line. */
     private final Map<Integer, Long> ends = new HashMap<>();
 
-    /**
-     * Creates a batch.
-     *
-     * @param onRejected receives each permanently rejected event, with the reason
-     */
-    ImportBatch(List<ImportItem> items, BiConsumer<ImportItem, String> onRejected) {
+    /** Creates a batch that passes each permanently rejected event to {@code onRejected}. */
+    ImportBatch(List<Item> items, BiConsumer<Item, String> onRejected) {
         this(items, onRejected, (_, _) -> {}, _ -> false);
     }
 
@@ -92,10 +84,10 @@ final class ImportBatch {
      * @param wasReached tests whether an earlier import stored a line or a later line of its stream
      */
     ImportBatch(
-            List<ImportItem> items,
-            BiConsumer<ImportItem, String> onRejected,
+            List<Item> items,
+            BiConsumer<Item, String> onRejected,
             ObjLongConsumer<EventLine> onStored,
-            Predicate<ImportItem> wasReached) {
+            Predicate<Item> wasReached) {
         this.wasReached = wasReached;
         this.onStored = onStored;
         this.pending = items;
@@ -122,18 +114,16 @@ final class ImportBatch {
         return pending.isEmpty();
     }
 
-    /**
-     * Returns why the server has not accepted the remaining lines; empty before the first attempt.
-     */
+    /** Returns the server's last error for the pending lines, or "" before the first attempt. */
     String lastError() {
         return lastError;
     }
 
     /** Sends all pending lines once; returns true if at least one was settled. */
     boolean sendOnce(ReconnectingClient link) throws IOException {
-        List<ImportItem> sent = pending;
+        List<Item> sent = pending;
         List<RespValue> replies = link.ask(client -> send(client, sent));
-        List<ImportItem> toRetry = new ArrayList<>();
+        List<Item> toRetry = new ArrayList<>();
         lastError = "";
         for (int i = 0; i < sent.size(); i++) {
             if (probed.get(i) && isVersionConflict(replies.get(i))) {
@@ -146,14 +136,14 @@ final class ImportBatch {
         return toRetry.size() < sent.size();
     }
 
-    private List<RespValue> send(RespClient client, List<ImportItem> items) throws IOException {
+    private List<RespValue> send(RespClient client, List<Item> items) throws IOException {
         Map<StreamRef, Long> versions = currentVersions(client, items);
         if (versionsBefore == null) {
             versionsBefore = Map.copyOf(versions);
         }
         selectProbes(client, items);
         List<List<Object>> commands = new ArrayList<>();
-        for (ImportItem item : items) {
+        for (Item item : items) {
             if (probed.get(commands.size())) {
                 commands.add(append(item.event(), IdProbe.IMPOSSIBLE_VERSION));
                 continue;
@@ -166,7 +156,7 @@ final class ImportBatch {
     }
 
     /** Selects the lines to probe. Runs on every attempt, because retention may trim meanwhile. */
-    private void selectProbes(RespClient client, List<ImportItem> items) throws IOException {
+    private void selectProbes(RespClient client, List<Item> items) throws IOException {
         probed.clear();
         List<StreamRef> streams = new ArrayList<>();
         for (int i = 0; i < items.size(); i++) {
@@ -193,7 +183,7 @@ final class ImportBatch {
         return reply instanceof RespValue.Failed error && error.code().equals(VERSION_CONFLICT);
     }
 
-    private static Map<StreamRef, Long> currentVersions(RespClient client, List<ImportItem> items)
+    private static Map<StreamRef, Long> currentVersions(RespClient client, List<Item> items)
             throws IOException {
         Set<StreamRef> streams = new LinkedHashSet<>();
         items.forEach(item -> streams.add(StreamRef.of(item.event())));
@@ -226,8 +216,7 @@ final class ImportBatch {
         }
     }
 
-    private boolean settle(ImportItem item, RespValue reply, ReconnectingClient link)
-            throws IOException {
+    private boolean settle(Item item, RespValue reply, ReconnectingClient link) throws IOException {
         if (reply instanceof RespValue.Failed failed) {
             return settleRejection(item, failed, link);
         }
@@ -249,8 +238,8 @@ final class ImportBatch {
         return true;
     }
 
-    private boolean settleRejection(
-            ImportItem item, RespValue.Failed error, ReconnectingClient link) throws IOException {
+    private boolean settleRejection(Item item, RespValue.Failed error, ReconnectingClient link)
+            throws IOException {
         boolean isVersionConflict = isVersionConflict(error);
         if (!isVersionConflict
                 || lastError.isEmpty()) { // version conflicts just follow the real error
@@ -280,7 +269,7 @@ final class ImportBatch {
      * be stored with its contents or former name, and an earlier import may have adjusted a
      * snapshot.
      */
-    private static boolean mayDiffer(ImportItem item) {
+    private static boolean mayDiffer(Item item) {
         return item.event().isErased() || (isSnapshot(item.event()) && !item.isAdjusted());
     }
 

@@ -70,7 +70,7 @@ final class ImportCommand extends RemoteCommand {
         }
     }
 
-    private static void print(PrintWriter out, Importer.ImportSummary summary, double seconds) {
+    private static void print(PrintWriter out, Importer.Summary summary, double seconds) {
         out.printf(
                 "%,d events in %.1f s (%,.0f/s): %,d new, %,d already there, %,d failed%s%s%n",
                 summary.total(),

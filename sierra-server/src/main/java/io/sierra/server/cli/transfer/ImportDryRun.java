@@ -17,12 +17,7 @@ final class ImportDryRun {
     private final boolean canExpire;
     private final SnapshotMismatchPredictor predictor = new SnapshotMismatchPredictor();
 
-    /**
-     * Creates a dry run.
-     *
-     * @param reimports is told for each line whether the server already has it
-     * @param canExpire false to compare only the streams that have snapshots
-     */
+    /** Creates a dry run. Unless events can expire, only streams with snapshots are compared. */
     ImportDryRun(
             ReconnectingClient link,
             Duration timeout,
@@ -36,20 +31,19 @@ final class ImportDryRun {
         this.canExpire = canExpire;
     }
 
-    /** Compares the next batch of lines with the server. */
-    void compare(List<ImportBatch.ImportItem> batch) throws IOException {
-        List<ImportBatch.ImportItem> items =
+    void compare(List<ImportBatch.Item> batch) throws IOException {
+        List<ImportBatch.Item> items =
                 batch.stream().filter(item -> needsComparison(item.event())).toList();
         List<StreamRef> streams = items.stream().map(item -> StreamRef.of(item.event())).toList();
         Map<StreamRef, StreamBounds> bounds = link.ask(client -> StreamBounds.of(streams, client));
         List<EventLine> probed = new ArrayList<>();
-        for (ImportBatch.ImportItem item : items) {
+        for (ImportBatch.Item item : items) {
             if (boundsOf(item, bounds).exists()) {
                 probed.add(item.event());
             }
         }
         var versions = IdProbe.versionsOf(probed, link, new RetryBackoff(timeout)).iterator();
-        for (ImportBatch.ImportItem item : items) {
+        for (ImportBatch.Item item : items) {
             StreamBounds streamBounds = boundsOf(item, bounds);
             record(item, streamBounds.exists() ? versions.next() : IdProbe.MISSING, streamBounds);
         }
@@ -63,11 +57,11 @@ final class ImportDryRun {
     }
 
     private static StreamBounds boundsOf(
-            ImportBatch.ImportItem item, Map<StreamRef, StreamBounds> bounds) {
+            ImportBatch.Item item, Map<StreamRef, StreamBounds> bounds) {
         return Objects.requireNonNull(bounds.get(StreamRef.of(item.event())));
     }
 
-    private void record(ImportBatch.ImportItem item, long version, StreamBounds bounds) {
+    private void record(ImportBatch.Item item, long version, StreamBounds bounds) {
         EventLine line = item.event();
         boolean hasSnapshots = prescan.hasSnapshotsOf(StreamRef.of(line));
         if (version == IdProbe.MISSING) {
@@ -87,9 +81,7 @@ final class ImportDryRun {
         }
     }
 
-    /**
-     * Returns the streams whose snapshots will not match their versions; call after the last line.
-     */
+    /** Returns the streams whose snapshots will not match; call after the last line. */
     Set<StreamRef> mismatchedSnapshots() throws IOException {
         return predictor.mismatched(link);
     }

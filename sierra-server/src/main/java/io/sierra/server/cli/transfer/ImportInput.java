@@ -19,11 +19,7 @@ final class ImportInput implements AutoCloseable {
     private final @Nullable Long modifiedMillis;
     private @Nullable TempFile copy;
 
-    /**
-     * Validates the input as far as possible without consuming it.
-     *
-     * @throws CommandFailedException if the input is unreadable or has an unsupported format
-     */
+    /** Checks, without consuming a pipe, that the input is readable and in a supported format. */
     ImportInput(String argument) throws IOException {
         path = argument.equals(STANDARD_INPUT) ? null : Path.of(argument);
         name = path == null ? "standard input" : path.toString();
@@ -38,7 +34,6 @@ final class ImportInput implements AutoCloseable {
         }
     }
 
-    /** Returns true if the input can be read more than once. */
     boolean isRepeatable() {
         return modifiedMillis != null || copy != null;
     }

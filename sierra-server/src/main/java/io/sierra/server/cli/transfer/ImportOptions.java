@@ -3,7 +3,6 @@ package io.sierra.server.cli.transfer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The command-line options of {@code import}. */
 final class ImportOptions {
     @Option(
             names = "--skip-bad",

@@ -49,8 +49,7 @@ final class ImportPrescan {
         return text.contains(SNAPSHOT_MARKER) || text.contains(TOMBSTONE_MARKER);
     }
 
-    private void add(
-            EventFile.LineLocation location, EventLine event, PartitionKeyMapper keyMapper) {
+    private void add(EventFile.Location location, EventLine event, PartitionKeyMapper keyMapper) {
         SnapshotLine snapshot = SnapshotLine.of(event);
         if (snapshot != null) {
             snapshots.add(snapshot.base());
@@ -78,7 +77,7 @@ final class ImportPrescan {
     }
 
     /** Returns true if this pass read the line, which is false if the file has grown since. */
-    boolean includes(EventFile.LineLocation location) {
+    boolean includes(EventFile.Location location) {
         return location.lineNumber() <= lines;
     }
 }

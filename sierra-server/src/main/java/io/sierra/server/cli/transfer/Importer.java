@@ -1,7 +1,6 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.protocol.id.KeyRule;
-import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
 import java.io.IOException;
 import java.time.Duration;
@@ -40,12 +39,10 @@ final class Importer implements AutoCloseable {
     private long erased;
 
     /**
-     * The outcome of an import, in lines.
-     *
-     * @param skipped lines that were not appended again because a later line is already stored
-     * @param erased events that the file's tombstones erased
+     * The outcome of an import. Lines are {@code skipped} if a later line of their stream is
+     * already stored; {@code erased} counts the events that the file's tombstones erased.
      */
-    record ImportSummary(long added, long alreadyStored, long skipped, long failed, long erased) {
+    record Summary(long added, long alreadyStored, long skipped, long failed, long erased) {
         long total() {
             return added + alreadyStored + skipped + failed;
         }
@@ -60,12 +57,7 @@ final class Importer implements AutoCloseable {
         }
     }
 
-    /**
-     * Creates an importer.
-     *
-     * @param retryTimeout how long to retry lines that the server rejects temporarily
-     * @param messages receives warnings and one message for each bad line
-     */
+    /** Creates an importer that reports warnings and bad lines to {@code messages}. */
     Importer(
             ImportInput input,
             ReconnectingClient link,
@@ -91,15 +83,13 @@ final class Importer implements AutoCloseable {
     }
 
     /** Returns true if a batch with these lines and bytes can take another line. */
-    static boolean hasCapacity(List<ImportBatch.ImportItem> items, long bytes) {
+    static boolean hasCapacity(List<ImportBatch.Item> items, long bytes) {
         return items.size() < BATCH_LINES && bytes < BATCH_BYTES;
     }
 
     /**
-     * Validates the input before anything is stored. A pipe is validated only if the store or the
-     * options require it.
-     *
-     * @throws CommandFailedException if the user has to choose an option first
+     * Throws, before anything is stored, if the import needs an option from the user. A pipe is
+     * validated only if the store or the options require it.
      */
     void check() throws IOException {
         boolean canExpire = link.ask(StreamBounds::canExpire);
@@ -132,12 +122,12 @@ final class Importer implements AutoCloseable {
 
     private static void dryRun(EventFile file, LineSelector lines, ImportDryRun dryRun)
             throws IOException {
-        List<ImportBatch.ImportItem> items = new ArrayList<>();
+        List<ImportBatch.Item> items = new ArrayList<>();
         long bytes = 0;
         ChunkedBuffer line;
         while ((line = CheckpointImporter.nextLineOrNull(file)) != null) {
             try {
-                ImportBatch.ImportItem item = lines.itemOf(line, file);
+                ImportBatch.Item item = lines.itemOf(line, file);
                 if (item != null) {
                     items.add(item);
                     bytes += line.lengthBytes();
@@ -154,18 +144,14 @@ final class Importer implements AutoCloseable {
         dryRun.compare(items);
     }
 
-    /**
-     * Imports all lines, stopping at the first bad line unless {@code --skip-bad} is given.
-     *
-     * @throws IOException if reading the file fails; the lines read before are imported
-     */
+    /** Imports the lines up to the end, a read error, or a bad line that may not be skipped. */
     void run(EventFile file) throws IOException {
         try {
             while (sendNextBatch(file)) {
                 progress.update(summary().total(), file.fractionRead());
             }
             if (failed == 0 || options.skipsBad()) {
-                List<ImportBatch.ImportItem> released;
+                List<ImportBatch.Item> released;
                 while ((released = snapshots.release(link)) != null) {
                     send(released);
                 }
@@ -194,7 +180,7 @@ final class Importer implements AutoCloseable {
 
     private void importCheckpoints() throws IOException {
         CheckpointImporter checkpoints = selector.checkpoints();
-        List<ImportBatch.ImportItem> translated =
+        List<ImportBatch.Item> translated =
                 checkpoints.translate(ends, options.unfinished(), link, this::warn);
         if (!translated.isEmpty()) {
             sendAll(new ImportBatch(translated, this::onRejected));
@@ -210,12 +196,12 @@ final class Importer implements AutoCloseable {
         }
     }
 
-    ImportSummary summary() {
-        return new ImportSummary(added, alreadyStored, skipped, failed, erased);
+    Summary summary() {
+        return new Summary(added, alreadyStored, skipped, failed, erased);
     }
 
     private boolean sendNextBatch(EventFile file) throws IOException {
-        List<ImportBatch.ImportItem> items = new ArrayList<>();
+        List<ImportBatch.Item> items = new ArrayList<>();
         try {
             return fill(items, file);
         } finally {
@@ -224,7 +210,7 @@ final class Importer implements AutoCloseable {
     }
 
     /** Reads the lines of the next batch; returns false if this batch is the last. */
-    private boolean fill(List<ImportBatch.ImportItem> items, EventFile file) throws IOException {
+    private boolean fill(List<ImportBatch.Item> items, EventFile file) throws IOException {
         long bytes = 0;
         while (hasCapacity(items, bytes)) {
             try {
@@ -233,7 +219,7 @@ final class Importer implements AutoCloseable {
                     return false;
                 }
                 bytes += line.lengthBytes();
-                ImportBatch.ImportItem item = selector.itemOf(line, file);
+                ImportBatch.Item item = selector.itemOf(line, file);
                 if (item != null) {
                     if (isErasureTarget(item.event())) {
                         selector.erasureImporter().onRead(item.event());
@@ -251,7 +237,7 @@ final class Importer implements AutoCloseable {
         return true;
     }
 
-    private void send(List<ImportBatch.ImportItem> items) throws IOException {
+    private void send(List<ImportBatch.Item> items) throws IOException {
         ImportBatch batch =
                 new ImportBatch(items, this::onRejected, this::onStored, reimports::wasReached);
         try {
@@ -288,13 +274,13 @@ final class Importer implements AutoCloseable {
         return options.erases() && prescan.tombstones().erasesFrom(StreamRef.of(line));
     }
 
-    private void onRejected(ImportBatch.ImportItem item, String reason) {
+    private void onRejected(ImportBatch.Item item, String reason) {
         if (!reportBad(item.location(), reason)) {
             throw new ImportAbortedException();
         }
     }
 
-    private boolean reportBad(EventFile.LineLocation location, String reason) {
+    private boolean reportBad(EventFile.Location location, String reason) {
         failed++;
         warn(location + ": " + reason);
         return options.skipsBad();

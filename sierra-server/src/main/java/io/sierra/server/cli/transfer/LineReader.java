@@ -32,7 +32,6 @@ final class LineReader {
         return lineNumber;
     }
 
-    /** Returns the number of lines that were read completely. */
     long completeLines() {
         return isInLine ? lineNumber - 1 : lineNumber;
     }

@@ -53,7 +53,7 @@ final class LineSelector {
     }
 
     /** Returns the event to append for the line that was just read, or null if there is none. */
-    ImportBatch.@Nullable ImportItem itemOf(ChunkedBuffer line, EventFile file)
+    ImportBatch.@Nullable Item itemOf(ChunkedBuffer line, EventFile file)
             throws IOException, BadLineException {
         if (line.isBlank()) {
             return null;
@@ -69,7 +69,7 @@ final class LineSelector {
             deleted++;
         }
         EventLine selected = surviving == null ? null : select(surviving, line, file);
-        return selected == null ? null : new ImportBatch.ImportItem(file.location(), selected);
+        return selected == null ? null : new ImportBatch.Item(file.location(), selected);
     }
 
     private @Nullable EventLine select(EventLine event, ChunkedBuffer line, EventFile file)

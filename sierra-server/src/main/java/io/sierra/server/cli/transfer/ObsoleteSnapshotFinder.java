@@ -21,7 +21,6 @@ final class ObsoleteSnapshotFinder {
 
     private ObsoleteSnapshotFinder() {}
 
-    /** Returns the obsolete snapshots among the events of a page. */
     static Set<RespValue> in(List<RespValue> events, ReconnectingClient link) throws IOException {
         List<Snapshot> snapshots = new ArrayList<>();
         for (RespValue element : events) {

@@ -25,9 +25,7 @@ final class PartitionKeyMapper {
     /** The low 64 bits of each stream's old key, by a 64-bit hash of the stream id. */
     private final Long2LongHashMap oldKeys = new Long2LongHashMap(NONE);
 
-    /**
-     * Detects the server's key rule by testing whether a tagged stream may have an arbitrary key.
-     */
+    /** Detects the server's key rule by testing whether a tagged stream may have any key. */
     static KeyRule detectKeyRule(RespClient client) throws IOException {
         RespValue reply = client.call("ESVER", "{tag}", "PARTITION_KEY", new UUID(0, 0));
         return reply instanceof RespValue.Failed error && error.code().equals("INVALIDARG")

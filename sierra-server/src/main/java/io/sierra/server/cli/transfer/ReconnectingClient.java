@@ -7,10 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A connection that reconnects automatically. Only for idempotent requests, because a request is
- * sent again if its reply is lost.
- */
+/** A connection that reconnects and resends automatically, so all requests must be idempotent. */
 final class ReconnectingClient implements AutoCloseable {
     private static final long FIRST_PAUSE_MILLIS = 50;
     private static final long MAX_PAUSE_MILLIS = 2_000;
@@ -19,18 +16,12 @@ final class ReconnectingClient implements AutoCloseable {
     private final Duration reconnectTimeout;
     private @Nullable RespClient client;
 
-    /** An idempotent request. */
     @FunctionalInterface
     interface Request<T> {
         T send(RespClient client) throws IOException;
     }
 
-    /**
-     * Connects to the server.
-     *
-     * @param reconnectTimeout how long to keep reconnecting after the connection breaks
-     * @throws CommandFailedException if the first connection attempt fails
-     */
+    /** Connects, or throws at once. Later failures are retried for {@code reconnectTimeout}. */
     ReconnectingClient(RemoteServer server, Duration reconnectTimeout) {
         this.server = server;
         this.reconnectTimeout = reconnectTimeout;
@@ -41,12 +32,7 @@ final class ReconnectingClient implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends a request and returns its result, reconnecting and retrying as needed.
-     *
-     * @throws CommandFailedException if reconnecting times out
-     * @throws RespValue.RefusedException if the server returns an error
-     */
+    /** Sends a request, reconnecting until the timeout. An error reply is thrown, not retried. */
     <T> T ask(Request<T> request) throws IOException {
         @Nullable Long firstFailureNanos = null;
         for (long pause = FIRST_PAUSE_MILLIS; ; pause = nextPause(pause)) {

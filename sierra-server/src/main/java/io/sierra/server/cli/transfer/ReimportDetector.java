@@ -37,17 +37,13 @@ final class ReimportDetector {
     private final Map<StreamRef, Candidate> candidates = new HashMap<>();
     private final Set<StreamRef> tooOld = new HashSet<>();
 
-    /**
-     * Creates a detector for one file.
-     *
-     * @param fileMillis the time to assume for lines without a timestamp, or null if unknown
-     */
+    /** Creates a detector that assumes {@code fileMillis}, if known, for untimestamped lines. */
     ReimportDetector(@Nullable Long fileMillis) {
         this.fileMillis = fileMillis;
     }
 
     /** Records that the server already has a line, at the given stream version. */
-    void onStored(ImportBatch.ImportItem item, long version, StreamBounds bounds) {
+    void onStored(ImportBatch.Item item, long version, StreamBounds bounds) {
         StreamRef stream = StreamRef.of(item.event());
         long hash = stream.hash();
         lastStored.put(hash, item.location().lineNumber());
@@ -61,8 +57,7 @@ final class ReimportDetector {
         }
     }
 
-    /** Records a line that the server does not have. */
-    void onMissing(ImportBatch.ImportItem item, StreamBounds bounds) {
+    void onMissing(ImportBatch.Item item, StreamBounds bounds) {
         StreamRef stream = StreamRef.of(item.event());
         Long timestamp = item.event().timestampMillis();
         Long millis = timestamp == null ? fileMillis : timestamp;
@@ -114,11 +109,7 @@ final class ReimportDetector {
         return millis instanceof RespValue.Null ? Long.MIN_VALUE : millis.asNumber();
     }
 
-    /**
-     * Rejects a file whose lines may have been imported before and have all expired since.
-     *
-     * @throws CommandFailedException listing the affected streams
-     */
+    /** Throws if the lines of a stream may have been imported before and all expired since. */
     void requireNewer() {
         if (!tooOld.isEmpty()) {
             throw new CommandFailedException(
@@ -128,7 +119,7 @@ final class ReimportDetector {
     }
 
     /** Returns true if the server has this line or a later line of the same stream. */
-    boolean wasReached(ImportBatch.ImportItem item) {
+    boolean wasReached(ImportBatch.Item item) {
         return !lastStored.isEmpty()
                 && item.location().lineNumber()
                         <= lastStored.get(StreamRef.of(item.event()).hash());

@@ -10,11 +10,7 @@ import java.net.Socket;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The address, credentials and TLS settings for connecting to a server.
- *
- * @param tls null for an unencrypted connection
- */
+/** The address, credentials and TLS settings (null for plain text) of a server connection. */
 public record RemoteServer(HostAndPort address, Credentials credentials, @Nullable ClientTls tls) {
 
     /** Returns a different server with the same credentials and TLS settings. */
@@ -22,12 +18,7 @@ public record RemoteServer(HostAndPort address, Credentials credentials, @Nullab
         return new RemoteServer(other, credentials, tls);
     }
 
-    /**
-     * Connects a socket to the server.
-     *
-     * @param socket an unconnected socket, which the caller must close
-     * @return the socket to use for I/O: {@code socket} itself or its TLS wrapper
-     */
+    /** Connects a new socket, which the caller closes; returns that socket or its TLS wrapper. */
     Socket connect(Socket socket, int timeoutMillis) throws IOException {
         InetSocketAddress target = new InetSocketAddress(address.host(), address.port());
         if (target.isUnresolved()) {

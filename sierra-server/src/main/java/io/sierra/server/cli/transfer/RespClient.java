@@ -27,11 +27,7 @@ final class RespClient implements AutoCloseable {
         this(server, DEFAULT_TIMEOUT);
     }
 
-    /**
-     * Connects and logs in.
-     *
-     * @param timeout the timeout for connecting and for each reply
-     */
+    /** Connects and logs in; the timeout applies to connecting and to each reply. */
     RespClient(RemoteServer server, Duration timeout) throws IOException {
         Socket socket = new Socket();
         try {
@@ -65,11 +61,7 @@ final class RespClient implements AutoCloseable {
         return partitionCount;
     }
 
-    /**
-     * Sends one command and waits for its reply.
-     *
-     * @param arguments strings or byte arrays
-     */
+    /** Sends one command, given as strings or byte arrays, and waits for its reply. */
     RespValue call(Object... arguments) throws IOException {
         return connection.call(arguments);
     }

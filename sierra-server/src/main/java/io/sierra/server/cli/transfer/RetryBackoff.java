@@ -23,12 +23,7 @@ final class RetryBackoff {
         pauseMillis = FIRST_PAUSE_MILLIS;
     }
 
-    /**
-     * Sleeps before the next attempt.
-     *
-     * @param error the server's last error, for the timeout message
-     * @throws CommandFailedException if the timeout has expired
-     */
+    /** Sleeps before the next attempt, or throws with {@code error} if the timeout expired. */
     void pause(String error) throws IOException {
         if (System.nanoTime() - lastProgressNanos > timeout.toNanos()) {
             throw new CommandFailedException(

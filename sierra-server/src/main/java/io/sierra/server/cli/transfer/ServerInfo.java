@@ -9,11 +9,7 @@ import java.util.List;
 public final class ServerInfo {
     private ServerInfo() {}
 
-    /**
-     * Returns one section of the server's INFO reply.
-     *
-     * @param timeout the timeout for connecting and for each reply
-     */
+    /** Like {@link #ask}, for one section of the server's INFO reply. */
     public static String section(RemoteServer server, String name, Duration timeout)
             throws IOException {
         return ask(server, timeout, "INFO", name);
@@ -31,10 +27,8 @@ public final class ServerInfo {
     }
 
     /**
-     * Runs a command and returns its reply as text.
-     *
-     * @param timeout the timeout for connecting and for each reply
-     * @throws IOException if the connection fails or the reply is an error
+     * Runs a command and returns its reply as text. The timeout applies to connecting and to each
+     * reply, and an error reply is thrown as an IOException.
      */
     public static String ask(RemoteServer server, Duration timeout, Object... command)
             throws IOException {

@@ -51,11 +51,7 @@ final class SnapshotImporter implements AutoCloseable {
         this.renumbers = renumbers;
     }
 
-    /**
-     * Records the streams whose snapshots the dry run found to be mismatched.
-     *
-     * @throws CommandFailedException if there are any and {@code --renumber} was not given
-     */
+    /** Records the dry run's mismatched streams; throws if any exist without --renumber. */
     void expectMismatches(Set<StreamRef> streams) {
         if (!renumbers && !streams.isEmpty()) {
             throw new CommandFailedException(
@@ -65,7 +61,7 @@ final class SnapshotImporter implements AutoCloseable {
     }
 
     /** Defers the line and returns true if it is a snapshot whose version may not match. */
-    boolean defer(ImportBatch.ImportItem item) throws IOException {
+    boolean defer(ImportBatch.Item item) throws IOException {
         StreamRef stream = StreamRef.of(item.event());
         if (expectedMismatches.contains(stream)) {
             versionMapping.expect(item.event());
@@ -88,7 +84,6 @@ final class SnapshotImporter implements AutoCloseable {
         return true;
     }
 
-    /** Records the version that a line has on the server. */
     void onStored(EventLine line, long version) {
         StreamRef stream = StreamRef.of(line);
         if (line.isRenumberedAs(version)) {
@@ -99,25 +94,23 @@ final class SnapshotImporter implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the next batch of deferred snapshots to store, possibly empty, or null at the end.
-     */
-    @Nullable List<ImportBatch.ImportItem> release(ReconnectingClient link) throws IOException {
-        List<ImportBatch.ImportItem> items = deferred == null ? List.of() : deferred.takeBatch();
+    /** Returns the next batch of deferred snapshots, possibly empty, or null at the end. */
+    @Nullable List<ImportBatch.Item> release(ReconnectingClient link) throws IOException {
+        List<ImportBatch.Item> items = deferred == null ? List.of() : deferred.takeBatch();
         if (items.isEmpty()) {
             return null;
         }
         List<StreamRef> streams = items.stream().map(item -> snapshotOf(item).base()).toList();
         Map<StreamRef, StreamBounds> bounds = link.ask(client -> StreamBounds.of(streams, client));
-        List<ImportBatch.ImportItem> released = new ArrayList<>();
-        for (ImportBatch.ImportItem item : items) {
+        List<ImportBatch.Item> released = new ArrayList<>();
+        for (ImportBatch.Item item : items) {
             SnapshotLine snapshot = snapshotOf(item);
             EventLine line =
                     lineToStore(
                             item, snapshot, Objects.requireNonNull(bounds.get(snapshot.base())));
             if (line != null) {
                 released.add(
-                        new ImportBatch.ImportItem(
+                        new ImportBatch.Item(
                                 item.location(),
                                 line,
                                 /* isAdjusted= */ !Arrays.equals(
@@ -127,12 +120,12 @@ final class SnapshotImporter implements AutoCloseable {
         return released;
     }
 
-    private static SnapshotLine snapshotOf(ImportBatch.ImportItem item) {
+    private static SnapshotLine snapshotOf(ImportBatch.Item item) {
         return Objects.requireNonNull(SnapshotLine.of(item.event()));
     }
 
     private @Nullable EventLine lineToStore(
-            ImportBatch.ImportItem item, SnapshotLine snapshot, StreamBounds bounds) {
+            ImportBatch.Item item, SnapshotLine snapshot, StreamBounds bounds) {
         StreamRef stream = snapshot.base();
         long newest = Objects.requireNonNull(newestCovered.get(stream));
         if (!expectedMismatches.contains(stream)
@@ -162,9 +155,7 @@ final class SnapshotImporter implements AutoCloseable {
         return adjusted;
     }
 
-    /**
-     * Returns the covered version in the target store: -1 before all events, null if unmappable.
-     */
+    /** Returns the covered version in the target: -1 before all events, null if unmappable. */
     private @Nullable Long newVersionOf(SnapshotLine snapshot, long newest, StreamBounds bounds) {
         StreamRef stream = snapshot.base();
         long covered = snapshot.coveredVersion();
@@ -176,11 +167,7 @@ final class SnapshotImporter implements AutoCloseable {
         return replacesAllEvents && !bounds.exists() ? Long.valueOf(-1) : null;
     }
 
-    /**
-     * Reports the snapshots that were not stored.
-     *
-     * @throws CommandFailedException if some needed {@code --renumber}, which was not given
-     */
+    /** Reports the snapshots that were not stored; throws if they needed --renumber. */
     void report(Consumer<String> warn) {
         if (skipped > 0) {
             warn.accept(

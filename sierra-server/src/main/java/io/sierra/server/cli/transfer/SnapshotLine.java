@@ -7,12 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An import line that belongs to a snapshot stream.
- *
- * @param base the stream whose state the snapshot holds
- * @param coveredVersion last version of {@code base} that the state includes, or {@link #UNKNOWN}
- */
+/** An import line with a snapshot of the stream {@code base} up to {@code coveredVersion}. */
 record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
     /** The covered version of a snapshot that is erased or has an unknown format. */
     static final long UNKNOWN = Long.MIN_VALUE;
@@ -36,9 +31,7 @@ record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
         return coveredVersion != UNKNOWN;
     }
 
-    /**
-     * Returns the line with a new covered version, or null if its metadata has no version field.
-     */
+    /** Returns the line with a new covered version, or null if it has no version field. */
     @Nullable EventLine covering(long version) {
         String text = new String(line.metadata(), ISO_8859_1);
         for (Matcher field = VERSION.matcher(text); field.find(); ) {

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Predicts the streams whose snapshots will not match their versions after an import. */
 final class SnapshotMismatchPredictor {
-    /** The predicted outcome of the import for one stream. */
     private static final class StreamForecast {
         long appended;
         boolean hasRenumberedLines;
@@ -49,9 +48,7 @@ final class SnapshotMismatchPredictor {
         }
     }
 
-    /**
-     * Records a line that the server already has at {@code version}, for a stream with snapshots.
-     */
+    /** Records a line, of a stream with snapshots, that the server has at {@code version}. */
     void onStored(EventLine line, long version, StreamBounds bounds) {
         StreamForecast forecast = forecastOf(line);
         forecast.hasRenumberedLines |= line.isRenumberedAs(version);

@@ -12,11 +12,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Identifies a stream in an import or export.
- *
- * @param partitionKey null for the stream's default key
- */
+/** Identifies a stream in an import or export; a null key means the stream's default key. */
 record StreamRef(String name, @Nullable UUID partitionKey) {
     private static final int MAX_LISTED = 20;
 
@@ -61,7 +57,6 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
         return eventsOf(link.ask(client -> client.call(scan)));
     }
 
-    /** Returns the events in a reply to {@code ESCAN}. */
     static List<RespValue.Dictionary> eventsOf(RespValue page) throws IOException {
         RespValue field = page.asDictionary().get("events");
         if (!(field instanceof RespValue.Array(var elements))) {

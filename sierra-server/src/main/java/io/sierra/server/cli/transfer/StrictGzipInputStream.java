@@ -7,12 +7,10 @@ import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 
 /**
- * Decompresses a gzip file (RFC 1952) with one or more members, as {@code cat a.gz b.gz} produces.
- * Unlike the JDK's stream, which treats garbage after a member as the end of the file, this one
- * throws.
+ * Decompresses a gzip file (RFC 1952) with one or more concatenated members. Unlike the JDK's
+ * stream, which treats garbage after a member as the end of the file, this one throws.
  */
 final class StrictGzipInputStream extends InputStream {
-    /** The first two bytes of each member. */
     static final int MAGIC = 0x8b1f;
 
     private static final int BUFFER_BYTES = 1 << 16;
@@ -120,7 +118,6 @@ final class StrictGzipInputStream extends InputStream {
         isInMember = false;
     }
 
-    /** Reads the next bytes as a little-endian number. */
     private long readLittleEndian(int lengthBytes) throws IOException {
         long number = 0;
         for (int i = 0; i < lengthBytes; i++) {

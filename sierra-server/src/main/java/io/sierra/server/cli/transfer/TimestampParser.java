@@ -7,9 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * Parses timestamps like {@link TimeText}, but rejects numbers that seem to be in the wrong unit.
- */
+/** Parses timestamps like {@link TimeText}, but rejects numbers that seem to be in another unit. */
 final class TimestampParser {
     /** Matches numbers short enough to be converted from any unit. */
     private static final Pattern NUMBER = Pattern.compile("\\d{1,19}(\\.\\d{1,9})?");
@@ -22,7 +20,6 @@ final class TimestampParser {
 
     private static final BigDecimal SECONDS_END = BigDecimal.valueOf(100_000_000_000L);
 
-    /** The suffix of error messages about numeric timestamps in a file. */
     static final String UNIT_HINT = "; specify the unit with --timestamps s, ms, us or ns";
 
     private static final BigDecimal MAX_MILLIS = BigDecimal.valueOf(Long.MAX_VALUE);
@@ -46,12 +43,7 @@ final class TimestampParser {
                 : "must be milliseconds since 1970, but %s %s".formatted(text, problem);
     }
 
-    /**
-     * Parses an event's timestamp into Unix milliseconds.
-     *
-     * @param unit the unit to use if the text is a number
-     * @throws IllegalArgumentException if the text is not a valid time
-     */
+    /** Parses a timestamp into Unix milliseconds; throws IllegalArgumentException if invalid. */
     static long parse(String text, TimestampUnit unit) {
         boolean isNumber = NUMBER.matcher(text).matches();
         long millis =

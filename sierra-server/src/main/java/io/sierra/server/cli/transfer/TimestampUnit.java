@@ -32,7 +32,6 @@ enum TimestampUnit {
         return symbol;
     }
 
-    /** Parses the argument of {@code --timestamps}. */
     static final class Converter implements ITypeConverter<TimestampUnit> {
         @Override
         public TimestampUnit convert(String text) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TombstoneIndex {
     private record Tombstone(long lineNumber, Erasure erasure) {
-        boolean follows(EventFile.LineLocation location, EventLine line) {
+        boolean follows(EventFile.Location location, EventLine line) {
             return location.lineNumber() < lineNumber
                     && line.partitionId() >= 0
                     && line.partitionId() == erasure.partitionId();
@@ -37,7 +37,7 @@ final class TombstoneIndex {
     private final Map<Integer, List<Tombstone>> prefixesByPartition = new HashMap<>();
 
     /** Records a tombstone line, unless it is invalid. */
-    void add(EventFile.LineLocation location, EventLine line, PartitionKeyMapper keyMapper) {
+    void add(EventFile.Location location, EventLine line, PartitionKeyMapper keyMapper) {
         Erasure erasure = Erasure.parse(line.partitionId(), 0, 0, 0, line.payload());
         if (erasure == null) {
             return;
@@ -60,7 +60,7 @@ final class TombstoneIndex {
     }
 
     /** Returns the line, without contents if it was erased; null if it has expired. */
-    @Nullable EventLine apply(EventFile.LineLocation location, EventLine line) {
+    @Nullable EventLine apply(EventFile.Location location, EventLine line) {
         if (isExpiredByPrefix(location, line) || isSnapshotOfDeletedStream(line)) {
             return null;
         }
@@ -78,7 +78,7 @@ final class TombstoneIndex {
         return result;
     }
 
-    private boolean isExpiredByPrefix(EventFile.LineLocation location, EventLine line) {
+    private boolean isExpiredByPrefix(EventFile.Location location, EventLine line) {
         for (Tombstone prefix : prefixesByPartition.getOrDefault(line.partitionId(), List.of())) {
             if (prefix.follows(location, line)
                     && prefix.coversSequence(line.partitionSequence())

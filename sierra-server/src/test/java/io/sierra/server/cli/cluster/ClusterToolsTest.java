@@ -57,7 +57,6 @@ final class ClusterToolsTest {
                 .contains("%,d new, 0 already there, 0 failed".formatted(events));
     }
 
-    /** Exports all events through one node and returns the lines. */
     private List<String> export(RealCluster cluster, int node) throws IOException {
         Path file = home.resolve("export.jsonl");
         run("export", "--address", cluster.address(node), "-o", file.toString());

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code verify} and {@code scrub} on a store on disk. */
 @IntegrationTest
 final class CheckCommandsTest {
     @TempDir private Path home;

@@ -66,9 +66,7 @@ final class FilledStoreFixture {
         return copy;
     }
 
-    /**
-     * Returns true if there are enough segments, and the last sealed one is not in a merged run.
-     */
+    /** Returns true if there are enough segments and the last sealed one is in no merged run. */
     private static boolean hasSegments(EventStore store) {
         return Stream.of(store.bucket(0).status(), store.bucket(1).status())
                 .allMatch(bucket -> bucket.segments() >= SEGMENTS && bucket.segments() % 4 != 1);

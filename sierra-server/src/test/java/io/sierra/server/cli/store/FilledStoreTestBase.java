@@ -9,9 +9,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Base class for command tests, each of which gets its own copy of a {@link FilledStoreFixture}.
- */
+/** Base class that gives each test its own copy of a {@link FilledStoreFixture}. */
 abstract class FilledStoreTestBase {
     @TempDir private static Path shared;
     private static FilledStoreFixture original;

@@ -19,10 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A test store on disk with small segments: two buckets of two partitions each, and {@value
- * #EVENTS} events of 10,000 bytes in seven streams.
- */
+/** A store on disk with 4 partitions, 2 buckets, small segments and 60 events in 7 streams. */
 record SmallStoreFixture(Path directory) {
     static final int EVENTS = 60;
 
@@ -94,7 +91,6 @@ record SmallStoreFixture(Path directory) {
         assertThat(store.append(key, List.of(events))).isInstanceOf(AppendResult.Appended.class);
     }
 
-    /** Waits until compaction has applied all tombstones. */
     void awaitCompaction() throws IOException {
         StoreOptions withoutDelay = OPTIONS.withEraseDelayMillis(0);
         long deadline = System.nanoTime() + TIMEOUT_NANOS;

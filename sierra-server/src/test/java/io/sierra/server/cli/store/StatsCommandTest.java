@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the counts and sizes that {@code stats} reports. */
 @IntegrationTest
 final class StatsCommandTest extends FilledStoreTestBase {
     private CommandRun run(String... options) {

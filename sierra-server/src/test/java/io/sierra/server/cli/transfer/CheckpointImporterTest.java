@@ -56,7 +56,6 @@ final class CheckpointImporterTest {
         return CommandRun.of(directory, arguments.toArray(new String[0]));
     }
 
-    /** Exports all events, then replaces the server with an empty one. */
     private void exportAndResetServer() throws IOException {
         assertThat(run("export").exitCode()).isZero();
         server.close();

@@ -38,7 +38,6 @@ final class ErasedEventsTransferTest {
         server.close();
     }
 
-    /** Replaces the server with an empty one. */
     private void resetServer() throws IOException {
         server.close();
         server = new RealServer();
@@ -61,7 +60,6 @@ final class ErasedEventsTransferTest {
         }
     }
 
-    /** Stores five events. */
     private Path store() throws IOException {
         Path file = directory.resolve("events.jsonl");
         Files.write(

@@ -590,7 +590,6 @@ final class ImportExportTest {
                 .formatted(stream, name, time);
     }
 
-    /** Lines with all kinds of payloads. */
     private static String[] oddEvents() {
         List<String> lines = new ArrayList<>();
         for (String data :

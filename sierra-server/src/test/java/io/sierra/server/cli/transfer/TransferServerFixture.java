@@ -35,11 +35,7 @@ final class TransferServerFixture implements AutoCloseable {
     private final RealServer server;
     private final RespClient client;
 
-    /**
-     * Starts a server.
-     *
-     * @param compacts true to compact immediately, false to keep expired events for an hour
-     */
+    /** Starts a server that compacts immediately, or else keeps expired events for an hour. */
     TransferServerFixture(Path directory, boolean compacts) throws IOException {
         this.directory = Files.createDirectories(directory);
         StoreOptions options =
