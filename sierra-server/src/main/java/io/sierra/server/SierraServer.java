@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A running server: a node and its front end, which serves clients. */
+/** A running server: the front end that serves a node's data to RESP clients. */
 public final class SierraServer implements AutoCloseable {
     private final ClientListener listener;
     private final Groups groups;
@@ -46,8 +46,8 @@ public final class SierraServer implements AutoCloseable {
     }
 
     /**
-     * Prepares what a start needs later anyway and what needs no settings, so that another thread
-     * can do it meanwhile. A start is mostly class loading.
+     * Preloads the classes and resources that need no settings. Startup time is mostly class
+     * loading, so call this on another thread while the node opens.
      */
     public static void prepare() {
         CommandTable.load();
@@ -55,19 +55,19 @@ public final class SierraServer implements AutoCloseable {
     }
 
     /**
-     * Starts to serve clients from {@code node}, which the caller closes after the server.
+     * Starts serving clients from {@code node}. The caller closes the node after the server.
      *
-     * @throws IOException if the address cannot be bound; its message says which and why
+     * @throws IOException if the address cannot be bound
      */
     public static SierraServer start(Node node, FrontEndOptions options) throws IOException {
         return start(node, options, AccessOptions.OPEN, /* tls= */ null);
     }
 
     /**
-     * Starts a server for the clients that {@code access} lets in.
+     * Starts a server with access control.
      *
-     * @param tls entrance by TLS, beside the plain one or alone; null: no TLS
-     * @throws IOException also if the users cannot be read
+     * @param tls the TLS endpoint, or null to disable TLS
+     * @throws IOException if an address cannot be bound or the users cannot be read
      */
     public static SierraServer start(
             Node node, FrontEndOptions options, AccessOptions access, @Nullable TlsEntrance tls)
@@ -75,7 +75,7 @@ public final class SierraServer implements AutoCloseable {
         return start(node, options, access, tls, RetentionOptions.DEFAULT);
     }
 
-    /** The same with other settings of the work for rules. */
+    /** Starts a server with access control and the given retention options. */
     public static SierraServer start(
             Node node,
             FrontEndOptions options,
@@ -86,7 +86,7 @@ public final class SierraServer implements AutoCloseable {
         return start(node, options, access, tls, retention, SettingValues.NONE);
     }
 
-    /** The same with the settings that {@code CONFIG GET} returns. Not public API. */
+    /** Starts a server whose {@code CONFIG GET} returns {@code settings}. Not public API. */
     public static SierraServer start(
             Node node,
             FrontEndOptions options,
@@ -110,23 +110,23 @@ public final class SierraServer implements AutoCloseable {
                 ClientListener.start(
                         node, options, Access.open(node, access, table), metrics, commands, tls);
         port.set(listener.localAddress().getPort());
-        // The first INFO would hold an event loop up for a fifth of a second.
+        // Without a warm-up, the first INFO would block an event loop for about 200 ms.
         Thread.ofPlatform().daemon().name("sierra-warm-up").start(info::warmUp);
         commands.retention().start();
         return new SierraServer(listener, groups, commands.streamGroups(), commands.retention());
     }
 
-    /** Address for clients by TLS; null if there is none. */
+    /** Returns the address for TLS clients, or null if TLS is disabled. */
     public @Nullable InetSocketAddress tlsAddress() {
         return listener.tlsAddress();
     }
 
-    /** Address for clients; its port is never 0. */
+    /** Returns the bound client address, whose port is never 0. */
     public InetSocketAddress localAddress() {
         return listener.localAddress();
     }
 
-    /** The groups of workers on streams. */
+    /** Returns the manager of the {@code XREADGROUP} consumer groups. */
     public StreamGroups streamGroups() {
         return streamGroups;
     }
@@ -136,15 +136,15 @@ public final class SierraServer implements AutoCloseable {
     }
 
     /**
-     * Serves a client whose connection came in elsewhere. Called by the connection's event loop.
+     * Adopts a connection that another listener accepted. Call this on the connection's event loop.
      *
-     * @param codec between its bytes and those of the clients' protocol
+     * @param codec the handlers that translate between the connection's protocol and RESP
      */
     public void takeOver(Channel connection, List<ChannelHandler> codec) {
         listener.takeOver(connection, codec);
     }
 
-    /** Answers what has been accepted, for at most 5 seconds, and closes the connections. */
+    /** Waits up to 5 seconds for in-flight commands, then closes all connections. */
     @Override
     public void close() {
         listener.close();

@@ -1,6 +1,6 @@
 /**
- * The server: a node and its front end, which serves clients. {@link SierraServer} puts them
- * together.
+ * The server's entry point. Start with {@link SierraServer}, which connects a node to the client
+ * listener ({@code connection}) and the command implementations ({@code commands}).
  */
 @NullMarked
 package io.sierra.server;

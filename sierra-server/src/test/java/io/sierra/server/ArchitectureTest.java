@@ -37,11 +37,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Allowed dependencies, finer than those between modules, which Maven holds. */
+/** Enforces the dependency rules between packages. Maven enforces the rules between modules. */
 @AnalyzeClasses(packages = "io.sierra", importOptions = ArchitectureTest.MainCode.class)
 @IntegrationTest
 final class ArchitectureTest {
-    /** Leaves out the tests of all modules, in folders and in jars. */
+    /** Excludes the test classes of all modules, in directories and in jars. */
     static final class MainCode implements ImportOption {
         @Override
         public boolean includes(Location location) {
@@ -49,9 +49,9 @@ final class ArchitectureTest {
         }
     }
 
-    private static final int LARGEST_KNOT = 14;
+    private static final int MAX_CYCLE_SIZE = 14;
 
-    private static final Map<String, Integer> MOST_LOCKS =
+    private static final Map<String, Integer> MAX_LOCKS =
             Map.of(
                     "sierra-client",
                     35,
@@ -68,17 +68,23 @@ final class ArchitectureTest {
                         + " (Atomic(Boolean|Integer|Long|Reference)|Reentrant|StampedLock|Semaphore)");
     private static final Pattern COMMENT = Pattern.compile("/\\*[\\s\\S]*?\\*/|//.*");
 
-    @ArchTest static final ArchRule protocol = sees("protocol");
+    @ArchTest static final ArchRule protocol = mayOnlyUse("protocol");
 
-    /** Protocol ids and versions; the client knows the server by its messages. */
-    @ArchTest static final ArchRule client = sees("client", "protocol.id", "protocol.version");
+    /** The client shares only ids and versions with the server; the rest goes over the wire. */
+    @ArchTest
+    static final ArchRule client = mayOnlyUse("client", "protocol.id", "protocol.version");
 
-    /** Protocol packages for events and results of appends, but no command and no wire. */
+    /** Storage may use events and append results, but no commands or wire formats. */
     @ArchTest
     static final ArchRule storage =
-            sees("storage", "protocol.id", "protocol.version", "protocol.event", "protocol.reply");
+            mayOnlyUse(
+                    "storage",
+                    "protocol.id",
+                    "protocol.version",
+                    "protocol.event",
+                    "protocol.reply");
 
-    @ArchTest static final ArchRule cluster = sees("cluster", "storage", "protocol");
+    @ArchTest static final ArchRule cluster = mayOnlyUse("cluster", "storage", "protocol");
 
     /**
      * The package {@code cluster} holds two layers that the released API keeps together: LocalNode,
@@ -115,12 +121,14 @@ final class ArchitectureTest {
         }
     }
 
-    @ArchTest static final ArchRule netty = staysIn("server", "io.netty..");
-    @ArchTest static final ArchRule picocli = staysIn("server.cli", "picocli..");
-    @ArchTest static final ArchRule jgroups = staysIn("cluster.transport", "org.jgroups..");
+    @ArchTest static final ArchRule netty = confineLibraryTo("server", "io.netty..");
+    @ArchTest static final ArchRule picocli = confineLibraryTo("server.cli", "picocli..");
 
     @ArchTest
-    static final ArchRule filesAreReachedThroughTheDevice =
+    static final ArchRule jgroups = confineLibraryTo("cluster.transport", "org.jgroups..");
+
+    @ArchTest
+    static final ArchRule onlyTheIoPackageUsesFileChannel =
             noClasses()
                     .that()
                     .resideInAPackage("io.sierra.storage..")
@@ -130,9 +138,11 @@ final class ArchitectureTest {
                     .dependOnClassesThat()
                     .haveFullyQualifiedName("java.nio.channels.FileChannel");
 
-    /** All who read a log agree on what is a frame, damage or the end: they step in one way. */
+    /**
+     * All log readers share one iterator, so they agree on frames, corruption and the log's end.
+     */
     @ArchTest
-    static final ArchRule framesAreWalkedInOnePlace =
+    static final ArchRule onlyFrameWalkersAdvanceThroughALog =
             noClasses()
                     .that(
                             DescribedPredicate.not(
@@ -145,9 +155,9 @@ final class ArchitectureTest {
                     .orShould()
                     .callMethod(FrameSearch.class, "damageEnd", FrameReader.Verdict.class);
 
-    /** Partition logic runs in a simulator, too: inputs in, decisions out. */
+    /** The replication logic also runs in a simulator, so it may use no I/O, threads or clock. */
     @ArchTest
-    static final ArchRule protocolIsPure =
+    static final ArchRule replicationProtocolHasNoSideEffects =
             noClasses()
                     .that()
                     .resideInAPackage("io.sierra.cluster.partition..")
@@ -186,7 +196,8 @@ final class ArchitectureTest {
         for (JavaClass type : classes.that(resideInAPackage("io.sierra.server.commands"))) {
             assertThat(type.getDirectDependenciesFromSelf())
                     .filteredOn(dependency -> implementation.test(dependency.getTargetClass()))
-                    .filteredOn(dependency -> !Knots.isFromDeprecatedMethod(dependency))
+                    .filteredOn(
+                            dependency -> !DependencyCycleFinder.isFromDeprecatedMethod(dependency))
                     .allMatch(dependency ->
                             type.isEquivalentTo(Commands.class)
                                     && dependency
@@ -195,9 +206,8 @@ final class ArchitectureTest {
         }
     }
 
-    /** Connections hand requests on and know no single command. */
     @ArchTest
-    static final ArchRule connectionsKnowNoCommand =
+    static final ArchRule connectionsDoNotDependOnCommands =
             noClasses()
                     .that()
                     .resideInAPackage("io.sierra.server.connection..")
@@ -206,15 +216,16 @@ final class ArchitectureTest {
                     .resideInAPackage("io.sierra.server.commands..");
 
     @ArchTest
-    static void filesThatReachEachOther_areFew(JavaClasses classes) {
-        assertThat(Knots.of(classes))
+    static void dependencyCycles_stayBelowSizeLimit(JavaClasses classes) {
+        assertThat(DependencyCycleFinder.of(classes))
                 .isNotEmpty()
-                .allSatisfy(knot -> assertThat(knot).hasSizeLessThanOrEqualTo(LARGEST_KNOT));
+                .allSatisfy(component ->
+                        assertThat(component).hasSizeLessThanOrEqualTo(MAX_CYCLE_SIZE));
     }
 
     @ArchTest
     static void dependencyCycles_stayWithinOnePackage(JavaClasses classes) {
-        for (Set<String> cycle : Knots.of(classes)) {
+        for (Set<String> cycle : DependencyCycleFinder.of(classes)) {
             assertThat(
                             cycle.stream()
                                     .map(file -> file.substring(0, file.lastIndexOf('.')))
@@ -234,7 +245,7 @@ final class ArchitectureTest {
                     .notHaveModifier(JavaModifier.VOLATILE);
 
     @ArchTest
-    static final ArchRule sharedFieldsAreMarked =
+    static final ArchRule volatileFieldsAreAnnotatedPublished =
             fields().that()
                     .haveModifier(JavaModifier.VOLATILE)
                     .should()
@@ -247,19 +258,17 @@ final class ArchitectureTest {
                                                     .getSimpleName()
                                                     .equals("Published")));
 
-    /**
-     * A new lock needs a reason why no single thread can own its state. Lower a limit if you can.
-     */
+    /** Prefer single-threaded ownership to a new lock. Lower a limit when a lock is removed. */
     @ArchTest
-    static void locks_getNoMore(JavaClasses classes) throws IOException {
-        for (Map.Entry<String, Integer> module : MOST_LOCKS.entrySet()) {
+    static void lockCount_doesNotGrow(JavaClasses classes) throws IOException {
+        for (Map.Entry<String, Integer> module : MAX_LOCKS.entrySet()) {
             assertThat(locksIn(module.getKey()))
                     .as(module.getKey())
                     .isLessThanOrEqualTo((long) module.getValue());
         }
     }
 
-    /** Counts in the sources: class files do not show synchronized blocks to ArchUnit. */
+    /** Counts in the source files, because ArchUnit cannot see synchronized blocks. */
     private static long locksIn(String module) throws IOException {
         long locks = 0;
         try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
@@ -273,7 +282,7 @@ final class ArchitectureTest {
         return locks;
     }
 
-    private static ArchRule sees(String part, String... others) {
+    private static ArchRule mayOnlyUse(String part, String... others) {
         String[] allowed =
                 Stream.concat(Stream.of(part), Arrays.stream(others))
                         .map(name -> "io.sierra." + name + "..")
@@ -288,7 +297,7 @@ final class ArchitectureTest {
                 .dependOnClassesThat(forbidden);
     }
 
-    private static ArchRule staysIn(String part, String library) {
+    private static ArchRule confineLibraryTo(String part, String library) {
         String home = part.isEmpty() ? "io.sierra.." : "io.sierra." + part + "..";
         return noClasses()
                 .that()

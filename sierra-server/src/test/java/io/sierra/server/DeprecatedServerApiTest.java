@@ -80,7 +80,7 @@ final class DeprecatedServerApiTest {
     @TempDir Path directory;
 
     @Test
-    void access_showsTheDefaultUserAllEvents() throws IOException {
+    void access_defaultUser_readsAllEvents() throws IOException {
         try (LocalNode node = openNode();
                 Access access = Access.open(node, AccessOptions.OPEN, CommandTable.load())) {
             Command.Write append = new Command.Append(STREAM.defaultPartitionKey(), event());
@@ -116,7 +116,7 @@ final class DeprecatedServerApiTest {
     }
 
     @Test
-    void nextRestart_asksNodesWithoutTls() {
+    void nextRestart_defaultsToPlaintextContacts() {
         List<ClusterStatus> reports = List.of(new SomeCluster().status());
 
         assertThat(NextRestart.of(reports, reports, Set.of()))
@@ -221,7 +221,7 @@ final class DeprecatedServerApiTest {
     }
 
     @Test
-    void eventReplies_answerWithoutALeader() throws IOException {
+    void eventReplies_omitTheLeaderField() throws IOException {
         try (EventStore store = EventStore.open(directory, OPTIONS)) {
             AppendResult.Appended appended = (AppendResult.Appended) store.append(event());
             Command.Write command = new Command.Append(appended.partitionKey(), event());
@@ -271,7 +271,7 @@ final class DeprecatedServerApiTest {
     }
 
     @Test
-    void text_isParsed() {
+    void timeTextAndUtf8_forwardToTheirReplacements() {
         assertThat(TimeText.millisOfTimeOrDate("1970-01-02")).isEqualTo(86_400_000);
         assertThat(Utf8.isValid(new byte[] {'a', -1}, 1)).isTrue();
         assertThat(Utf8.isValid(new byte[] {'a', -1}, 2)).isFalse();

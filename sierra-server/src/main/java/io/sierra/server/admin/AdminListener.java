@@ -19,16 +19,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Answers {@code /health/live}, {@code /health/ready} and {@code /metrics} by HTTP, and serves the
- * console to browsers. It has its own thread, which may wait for the disk. The numbers are counted
- * anyway and read on request.
+ * The admin HTTP server, which serves {@code /health/live}, {@code /health/ready}, {@code /metrics}
+ * and the web console. It has its own thread, which may block on the disk. Metrics are read on
+ * request from counters that are maintained anyway.
  */
 public final class AdminListener implements AutoCloseable {
     private final EventLoopGroup thread;
-    private final Channel listening;
-    private final AdminConnections connections;
+    private final Channel serverChannel;
+    private final AdminChannelInitializer connections;
 
-    private AdminListener(InetSocketAddress address, AdminConnections connections)
+    private AdminListener(InetSocketAddress address, AdminChannelInitializer connections)
             throws IOException {
         this.connections = connections;
         IoModel ioModel = IoModel.best();
@@ -48,17 +48,17 @@ public final class AdminListener implements AutoCloseable {
             Throwable cause = bound.cause();
             throw new IOException(String.valueOf(cause.getMessage()), cause);
         }
-        listening = bound.channel();
+        serverChannel = bound.channel();
     }
 
     /**
-     * Starts to listen.
+     * Starts listening.
      *
-     * @param names by which browsers may open the console, besides {@code localhost}
-     * @param node to report on
-     * @param frontEnd current status of the front end
-     * @param entrance for the connections of the console
-     * @throws IOException if the address cannot be bound; the message says why
+     * @param names the host names, besides {@code localhost}, under which browsers may open the
+     *     console
+     * @param frontEnd supplies the current status of the client listener
+     * @param entrance adopts the console's connections as client connections
+     * @throws IOException if the address cannot be bound
      */
     public static AdminListener start(
             InetSocketAddress address,
@@ -71,10 +71,10 @@ public final class AdminListener implements AutoCloseable {
     }
 
     /**
-     * Starts to listen, with metrics of the groups of workers on streams.
+     * Starts listening, with additional metrics for the XREADGROUP consumer groups.
      *
-     * @param workers their current figures; must not wait for other nodes
-     * @throws IOException if the address cannot be bound; the message says why
+     * @param workers supplies the status of those groups; must not block on other nodes
+     * @throws IOException if the address cannot be bound
      */
     public static AdminListener start(
             InetSocketAddress address,
@@ -84,21 +84,21 @@ public final class AdminListener implements AutoCloseable {
             Supplier<List<GroupStatus>> workers,
             ClientEntrance entrance)
             throws IOException {
-        ConsoleVisitors visitors = new ConsoleVisitors(names);
-        Metrics metrics = new Metrics(node, frontEnd, workers);
-        TabKeys keys = new TabKeys(System::nanoTime);
+        ConsoleOriginPolicy originPolicy = new ConsoleOriginPolicy(names);
+        MetricsEndpoint metrics = new MetricsEndpoint(node, frontEnd, workers);
+        TabKeyStore keys = new TabKeyStore(System::nanoTime);
         AdminListener listener =
                 new AdminListener(
                         address,
-                        new AdminConnections(
-                                new AdminPages(node, metrics, visitors, keys),
-                                new ConsoleConnection(visitors, entrance, keys)));
+                        new AdminChannelInitializer(
+                                new AdminRouter(node, metrics, originPolicy, keys),
+                                new ConsoleWebSocketUpgrader(originPolicy, entrance, keys)));
         listener.prepareSoon(metrics);
         return listener;
     }
 
-    /** Prepares the metrics, again and again until the cluster has answered. */
-    private void prepareSoon(Metrics metrics) {
+    /** Prepares the metrics, retrying every second until the partition leaders have answered. */
+    private void prepareSoon(MetricsEndpoint metrics) {
         Runnable attempt =
                 () -> {
                     if (!metrics.prepare()) {
@@ -108,17 +108,17 @@ public final class AdminListener implements AutoCloseable {
         var _ = thread.schedule(attempt, 1, TimeUnit.SECONDS);
     }
 
-    /** Address of the admin port, which is never 0. */
+    /** Returns the bound address, whose port is never 0. */
     public InetSocketAddress localAddress() {
-        return (InetSocketAddress) listening.localAddress();
+        return (InetSocketAddress) serverChannel.localAddress();
     }
 
-    /** Closes all connections. After that nothing here uses the node any more. */
+    /** Closes all connections. The listener does not use the node after this method returns. */
     @Override
     public void close() {
         if (thread.isShuttingDown()) return;
         // An event loop that is busy when it is shut down may leave its channels open.
-        listening.close().awaitUninterruptibly();
+        serverChannel.close().awaitUninterruptibly();
         thread.submit(connections::closeAll).awaitUninterruptibly();
         close(thread);
     }

@@ -4,13 +4,13 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import java.util.List;
 
-/** Serves clients whose connections were accepted at the admin port. */
+/** Adopts connections that the admin port accepted, and serves them as RESP clients. */
 @FunctionalInterface
 public interface ClientEntrance {
     /**
-     * Takes over a connection. Called by its event loop, which does no more for it.
+     * Adopts a connection. Called on the connection's event loop, which then gives it up.
      *
-     * @param codec between its bytes and those of the clients' protocol
+     * @param codec the handlers that translate between the connection's protocol and RESP
      */
     void takeOver(Channel channel, List<ChannelHandler> codec);
 }

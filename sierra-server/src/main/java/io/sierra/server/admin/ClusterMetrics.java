@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Metrics of the cluster as this node sees it. */
+/** Exports the cluster metrics, as seen by this node. */
 final class ClusterMetrics {
     private ClusterMetrics() {}
 
-    static void addTo(Families out, ClusterStatus cluster) {
+    static void addTo(MetricFamilyBuilder out, ClusterStatus cluster) {
         ClusterHealth health = new ClusterHealth(cluster);
         out.gauge("cluster_node_index", "Index of this node in the cluster.", cluster.nodeIndex());
         out.gauges(
@@ -56,8 +56,8 @@ final class ClusterMetrics {
         conflicts(out, cluster);
     }
 
-    /** Adds conflicts. There are none unless a disk was set back to an old copy. */
-    private static void conflicts(Families out, ClusterStatus cluster) {
+    /** Adds the conflict metrics. Conflicts occur only if a disk was restored from an old copy. */
+    private static void conflicts(MetricFamilyBuilder out, ClusterStatus cluster) {
         Map<Integer, Long> firsts = new TreeMap<>();
         Map<Integer, Long> ends = new TreeMap<>();
         for (Conflict conflict : cluster.conflicts()) {
@@ -89,7 +89,7 @@ final class ClusterMetrics {
         return seconds;
     }
 
-    /** Lag in the node's own partitions and in those that it is to get. */
+    /** Returns the lag of this node's replicas, including replicas that it is due to receive. */
     private static long lagOf(ClusterStatus cluster) {
         Long own = cluster.nodes().get(cluster.nodeIndex()).lag();
         return (own == null ? 0 : own)
@@ -97,7 +97,7 @@ final class ClusterMetrics {
     }
 
     private static long toCopy(Partition partition) {
-        return partition.lastIndex() < 0 // no copy is planned here
+        return partition.lastIndex() < 0 // this node has no replica
                 ? 0
                 : Math.max(0, partition.confirmedIndex() - partition.lastIndex());
     }

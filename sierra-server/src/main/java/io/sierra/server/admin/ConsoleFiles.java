@@ -8,9 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Files of the console. They are in the jar and refer to nothing outside of it. */
+/** Serves the console's static files from the jar. The files reference no external resources. */
 final class ConsoleFiles {
-    /** Paths of the files, except the first page, which is {@code /}. */
+    /** Matches the paths of all files except the index page, which is {@code /}. */
     private static final Pattern PATH = Pattern.compile("/console/([a-z-]+\\.(js|css|svg))");
 
     private static final Map<String, String> TYPES =
@@ -21,8 +21,8 @@ final class ConsoleFiles {
                     "svg", "image/svg+xml");
 
     /**
-     * Allows only scripts from here, and no text as markup: browsers with trusted types refuse it,
-     * and the only exception is the worker's address.
+     * The content security policy. Allows only same-origin scripts, and uses Trusted Types to
+     * forbid turning strings into markup. The only Trusted Types policy is for the worker's URL.
      */
     private static final String POLICY =
             String.join(
@@ -39,7 +39,7 @@ final class ConsoleFiles {
                     "form-action 'none'",
                     "frame-ancestors 'none'");
 
-    /** The worker runs code of users, so it may connect to nothing, not even to the server. */
+    /** This worker runs user-supplied code, so its policy forbids all network access. */
     private static final String WORKER = "fold-worker.js";
 
     private static final String WORKER_POLICY =
@@ -47,25 +47,26 @@ final class ConsoleFiles {
 
     private ConsoleFiles() {}
 
-    /** The page that loads all other files. */
-    static Page first() throws IOException {
+    static AdminResponse indexPage() throws IOException {
         return read("index.html", "html");
     }
 
-    /** The file at a path; null if there is none. */
-    static @Nullable Page at(String path) throws IOException {
+    /** Returns the file at a path, or null if it does not exist. */
+    static @Nullable AdminResponse at(String path) throws IOException {
         Matcher matcher = PATH.matcher(path);
-        return matcher.matches() && ConsoleFiles.class.getResource(in(matcher.group(1))) != null
+        return matcher.matches()
+                        && ConsoleFiles.class.getResource(resourcePath(matcher.group(1))) != null
                 ? read(matcher.group(1), matcher.group(2))
                 : null;
     }
 
-    private static Page read(String name, String type) throws IOException {
-        try (InputStream file = ConsoleFiles.class.getResourceAsStream(in(name))) {
+    private static AdminResponse read(String name, String type) throws IOException {
+        try (InputStream file = ConsoleFiles.class.getResourceAsStream(resourcePath(name))) {
             if (file == null) {
-                throw new IOException("resource missing from the server jar: " + in(name));
+                throw new IOException(
+                        "resource missing from the server jar: " + resourcePath(name));
             }
-            return new Page(
+            return new AdminResponse(
                     HttpResponseStatus.OK,
                     TYPES.getOrDefault(type, "application/octet-stream"),
                     file.readAllBytes(),
@@ -73,7 +74,7 @@ final class ConsoleFiles {
         }
     }
 
-    private static String in(String name) {
+    private static String resourcePath(String name) {
         return "console/" + name;
     }
 }

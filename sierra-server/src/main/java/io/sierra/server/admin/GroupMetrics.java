@@ -15,15 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Metrics of groups of subscriptions, from each node that has the group's state. Nothing here waits
- * for other nodes: the same thread tells whether this one is healthy.
+ * Exports metrics for the EPSUB consumer groups whose state this node stores. Never blocks on other
+ * nodes, because the same thread answers health checks.
  */
 final class GroupMetrics {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMetrics.class);
 
     private GroupMetrics() {}
 
-    static void addTo(Families out, Groups groups) {
+    static void addTo(MetricFamilyBuilder out, Groups groups) {
         List<Status> all;
         try {
             all = groups.listNearby();
@@ -40,18 +40,18 @@ final class GroupMetrics {
                 "group_members",
                 "Number of members (subscriptions) in the consumer group.",
                 "group",
-                each(all, one -> one.group().members().size()));
+                each(all, entry -> entry.group().members().size()));
         out.gauges(
                 "group_unreadable_partitions",
                 "Number of partitions whose events wait because no member of the consumer group can"
                         + " read them.",
                 "group",
-                each(all, one -> one.group().unreadable().size()));
+                each(all, entry -> entry.group().unreadable().size()));
         out.gauges(
                 "group_set_aside_streams",
                 "Number of streams that the consumer group has parked because of a poison message.",
                 "group",
-                each(all, one -> one.group().waiting().size()));
+                each(all, entry -> entry.group().waiting().size()));
         out.gauges(
                 "group_member_hang_seconds",
                 "Time for which a stalled member has acknowledged none of its events. Present only"
@@ -70,7 +70,7 @@ final class GroupMetrics {
         return values;
     }
 
-    /** Hangs by group and client. Of several members with one name the longest counts. */
+    /** Returns the stall time by group and client, using the maximum if members share a name. */
     private static Map<Labels, Double> hangs(List<Status> all) {
         Map<Labels, Double> seconds = new TreeMap<>();
         long now = System.currentTimeMillis();

@@ -22,11 +22,11 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Metrics of stored data, of writes to the disk, and of damage. */
+/** Exports the metrics of stored data, disk writes and corruption. */
 final class StoreMetrics {
     private StoreMetrics() {}
 
-    static void addTo(Families out, Node node, EventCounter events) {
+    static void addTo(MetricFamilyBuilder out, Node node, EventCounter events) {
         NodeStatus status = node.status();
         events.count()
                 .ifPresent(count ->
@@ -55,7 +55,7 @@ final class StoreMetrics {
                 ages == null || ages.watch().jumpMillis() == 0 ? 0 : 1);
     }
 
-    private static void backPressure(Families out, BackPressureCounts counts) {
+    private static void backPressure(MetricFamilyBuilder out, BackPressureCounts counts) {
         Map<String, Long> byCause = new LinkedHashMap<>();
         for (BackPressureCounts.Cause cause : BackPressureCounts.Cause.values()) {
             byCause.put(cause.name().toLowerCase(Locale.ROOT), counts.get(cause));
@@ -67,7 +67,7 @@ final class StoreMetrics {
                 byCause);
     }
 
-    private static void archive(Families out, ArchiveStatus archive) {
+    private static void archive(MetricFamilyBuilder out, ArchiveStatus archive) {
         out.gauge(
                 "archive_failing",
                 "1 while cold storage is unavailable, unresponsive, missing a file or unable to"
@@ -86,7 +86,7 @@ final class StoreMetrics {
                 archive.dueSegments());
     }
 
-    private static void backup(Families out, NodeStatus status) {
+    private static void backup(MetricFamilyBuilder out, NodeStatus status) {
         out.gauge(
                 "last_backup_timestamp_seconds",
                 "Unix time at which the last successful backup of this node completed. 0 if no"
@@ -94,7 +94,7 @@ final class StoreMetrics {
                 LastBackup.of(Path.of(status.directory())).map(Instant::getEpochSecond).orElse(0L));
     }
 
-    private static void erasures(Families out, Node node) {
+    private static void erasures(MetricFamilyBuilder out, Node node) {
         EraseStatus status = node.eraseStatus();
         long ageMillis =
                 status.waiting() == 0
@@ -141,7 +141,7 @@ final class StoreMetrics {
         };
     }
 
-    private static void buckets(Families out, NodeStatus status) {
+    private static void buckets(MetricFamilyBuilder out, NodeStatus status) {
         out.gauges(
                 "bucket_writable",
                 "1 if the bucket accepts appends, otherwise 0.",
@@ -171,8 +171,8 @@ final class StoreMetrics {
         return values;
     }
 
-    /** Adds the disk's size, except where the system does not tell it or the store is gone. */
-    private static void disk(Families out, NodeStatus status) {
+    /** Adds the disk space metrics, unless the size is unknown or the data directory is missing. */
+    private static void disk(MetricFamilyBuilder out, NodeStatus status) {
         File disk = new File(status.directory(), MetaFile.PATH);
         if (disk.getTotalSpace() > 0) {
             out.gauge(
@@ -191,7 +191,7 @@ final class StoreMetrics {
                 status.mappings().files());
     }
 
-    private static void indexes(Families out, NodeStatus status) {
+    private static void indexes(MetricFamilyBuilder out, NodeStatus status) {
         NodeStatus.Indexes indexes = status.indexes();
         out.gauge(
                 "index_seals_pending",
@@ -215,7 +215,7 @@ final class StoreMetrics {
                 indexes.lastError().isEmpty() ? 0 : 1);
     }
 
-    private static void scrub(Families out, ScrubStatus scrub) {
+    private static void scrub(MetricFamilyBuilder out, ScrubStatus scrub) {
         out.counter(
                 "scrub_findings",
                 "Number of corruptions that the background scrub has found.",

@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Metrics of clients and their commands. */
+/** Exports the metrics of client connections and commands. */
 final class TrafficMetrics {
     private TrafficMetrics() {}
 
-    static void addTo(Families out, FrontEndStatus frontEnd, Node node) {
+    static void addTo(MetricFamilyBuilder out, FrontEndStatus frontEnd, Node node) {
         ServerMetrics metrics = frontEnd.metrics();
         out.info(
                 "build",
@@ -26,7 +26,8 @@ final class TrafficMetrics {
         subscriptions(out, metrics, node);
     }
 
-    private static void connections(Families out, FrontEndStatus frontEnd, ServerMetrics metrics) {
+    private static void connections(
+            MetricFamilyBuilder out, FrontEndStatus frontEnd, ServerMetrics metrics) {
         out.gauge("connections", "Number of open client connections.", metrics.connected());
         out.gauge(
                 "connections_limit",
@@ -71,7 +72,7 @@ final class TrafficMetrics {
                 frontEnd.queuedReads());
     }
 
-    private static void commands(Families out, ServerMetrics metrics) {
+    private static void commands(MetricFamilyBuilder out, ServerMetrics metrics) {
         Map<String, CommandCounts> counts = metrics.commandCounts();
         out.counter(
                 "commands",
@@ -101,7 +102,7 @@ final class TrafficMetrics {
                 metrics.errors());
     }
 
-    private static void subscriptions(Families out, ServerMetrics metrics, Node node) {
+    private static void subscriptions(MetricFamilyBuilder out, ServerMetrics metrics, Node node) {
         out.gauge("subscriptions", "Number of active subscriptions.", node.subscriptions().count());
         out.gauge(
                 "polls_waiting",

@@ -1,4 +1,8 @@
-/** The admin port: HTTP for monitoring. It answers, and changes nothing. */
+/**
+ * The admin HTTP port: health checks, Prometheus metrics and the web console. Its HTTP requests
+ * change no data; the console sends its commands as an ordinary client, over a WebSocket. Start
+ * with {@link AdminListener}.
+ */
 @NullMarked
 package io.sierra.server.admin;
 

@@ -26,7 +26,6 @@ public final class CommandTable {
         return table.all().stream().map(CommandSpec::wrap).toList();
     }
 
-    /** Returns the table that this one forwards to. */
     public io.sierra.server.spec.CommandTable unwrap() {
         return table;
     }

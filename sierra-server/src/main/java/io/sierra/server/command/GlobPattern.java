@@ -27,7 +27,6 @@ public final class GlobPattern {
         return pattern.literalStart();
     }
 
-    /** Returns the pattern that this one forwards to. */
     public io.sierra.server.text.GlobPattern unwrap() {
         return pattern;
     }

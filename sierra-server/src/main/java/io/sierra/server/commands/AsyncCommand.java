@@ -10,8 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asynchronous command: work that no event loop may do, such as the hash of a password. Another
- * thread does it and says how to go on; the connection carries out nothing else before that.
+ * Runs the blocking part of a command, such as hashing a password, off the event loop. The worker
+ * thread supplies a continuation, and the connection executes no other command until the event loop
+ * has run that continuation.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class AsyncCommand {
@@ -21,29 +22,27 @@ public final class AsyncCommand {
     private final Client client;
     private @Nullable Run run;
 
-    /** Whether the command belongs to a transaction, where everything is answered at once. */
+    /** True while EXEC runs a queued command, which must reply synchronously. */
     private boolean inTransaction;
 
-    /** Whether the answer is the last that the client gets. */
-    private boolean isLast;
+    private boolean closeAfterReply;
 
     AsyncCommand(Client client) {
         this.client = client;
     }
 
     /**
-     * Begins asynchronous work for the command that is being carried out, which is answered when
-     * the work is done; without such a command, the rest carries one out.
+     * Starts asynchronous work and defers the reply to the current command until the work is done.
+     * If no command is executing, the continuation is expected to execute one.
      *
-     * @param work calls {@link Run#goOn} with the rest for the event loop; may do so on any thread,
-     *     and at once
+     * @param work calls {@link Run#goOn} with the continuation, on any thread and at any time
      */
     public void begin(Consumer<Run> work) {
-        Run begun = new Run(client.current());
-        run = begun;
-        work.accept(begun);
-        Runnable next = begun.next;
-        if (next != null) { // it did not take long
+        Run started = new Run(client.current());
+        run = started;
+        work.accept(started);
+        Runnable next = started.next;
+        if (next != null) { // the work completed synchronously
             run = null;
             next.run();
         } else if (inTransaction) {
@@ -55,18 +54,17 @@ public final class AsyncCommand {
     }
 
     /**
-     * Begins work that may wait, on a thread of its own. Transactions cannot have it.
+     * Runs blocking work on a virtual thread. Not allowed in a transaction.
      *
-     * @param work returns the rest for the event loop
+     * @param work returns the continuation for the event loop
      */
     public void beginBlocking(Supplier<Runnable> work) {
         if (inTransaction) {
-            throw new RefusedException(IN_TRANSACTION); // before anything is changed
+            throw new RefusedException(IN_TRANSACTION); // before the work has any effect
         }
-        begin(begun -> Thread.startVirtualThread(() -> begun.goOn(work.get())));
+        begin(started -> Thread.startVirtualThread(() -> started.goOn(work.get())));
     }
 
-    /** Carries a command of a transaction out. */
     void inTransaction(Runnable command) {
         inTransaction = true;
         try {
@@ -76,22 +74,21 @@ public final class AsyncCommand {
         }
     }
 
-    /** Whether the command that is being carried out belongs to a transaction. */
+    /** Returns true if the current command is being executed by EXEC. */
     public boolean isInTransaction() {
         return inTransaction;
     }
 
-    /** Closes the connection when the current command has been answered. */
+    /** Closes the connection after the reply to the current command. */
     void closeAfterwards() {
-        isLast = true;
+        closeAfterReply = true;
     }
 
-    /** Whether a command is under way. */
     boolean isPending() {
         return run != null;
     }
 
-    /** Goes on with the command if that is possible; returns whether it was. */
+    /** Runs the continuation if the work has completed, and returns true if it ran. */
     boolean finish() {
         Run done = run;
         Runnable next = done == null ? null : done.next;
@@ -103,35 +100,35 @@ public final class AsyncCommand {
         if (done.command != null) {
             client.connection().onAnswered(done.command);
         }
-        if (isLast) {
+        if (closeAfterReply) {
             client.connection().closeAfterReplies();
         }
         return true;
     }
 
-    /** Forgets the command, for which nobody waits any more. */
+    /** Abandons the pending command, so that its continuation never runs. */
     void drop() {
         run = null;
     }
 
-    /** One asynchronous command. */
+    /** A handle with which a worker thread completes one asynchronous command. */
     public final class Run implements Completion {
         private final @Nullable KnownCommand command;
         private @Nullable Runnable next;
 
-        /** Written by another thread, read after the queue has handed this over. */
-        private @Nullable Runnable handedOver;
+        /** Written by the worker thread, and published through the completion queue. */
+        private @Nullable Runnable publishedContinuation;
 
         private Run(@Nullable KnownCommand command) {
             this.command = command;
         }
 
-        /** Ends the work and leaves the rest to the event loop. */
-        public void goOn(Runnable rest) {
+        /** Completes the work and passes the continuation to the event loop. */
+        public void goOn(Runnable continuation) {
             if (connection().eventLoop().inEventLoop()) {
-                next = rest;
+                next = continuation;
             } else {
-                handedOver = rest;
+                publishedContinuation = continuation;
                 connection().completions().completed(this);
                 connection().completions().flush();
             }
@@ -139,7 +136,7 @@ public final class AsyncCommand {
 
         @Override
         public void onEventLoop() {
-            next = handedOver; // the connection checks whether it can go on
+            next = publishedContinuation; // the connection then calls finish()
         }
 
         @Override

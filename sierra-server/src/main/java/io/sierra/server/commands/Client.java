@@ -31,96 +31,88 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client, as the commands see it. Hands each request to its command and the result to where it is
- * carried out, and keeps what earlier requests have left behind.
+ * The command dispatcher and execution context of one client. Parses each request, routes it to a
+ * bucket, a reader or the event loop, and holds the state that outlives a request.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class Client implements RequestHandler {
     /**
-     * Approximate memory of a command as a multiple of its arguments: for the streams that they
-     * name, their texts, and the reply. Appends are counted when they go to their buckets.
+     * Estimated memory use of a command as a multiple of its argument size, covering the parsed
+     * arguments and the reply. Appends are instead accounted for when they are sent to a bucket.
      */
-    private static final int GROWTH = 6;
+    private static final int MEMORY_FACTOR = 6;
 
     private final Commands commands;
     private final ClientConnection connection;
     private final FrontEnd frontEnd;
-    private final Authorizer authorizer;
+    private final CommandAuthorizer authorizer;
     private final AsyncCommand async;
-    private final LatestStart latest;
+    private final LatestPositionWaiter latest;
     private final Transaction transaction;
 
     /** The state of the command families, indexed by kind; an element is null until first used. */
     private final @Nullable ClientState[] states = new ClientState[Kind.values().length];
 
-    /** A request that waits for earlier ones, or for the position of LATEST. */
-    private @Nullable Arguments parked;
+    /** A request that is waiting for earlier requests, or for the position of LATEST. */
+    private @Nullable Arguments deferred;
 
-    /** Whether it has to wait still. */
-    private BooleanSupplier obstacle = Client::never;
+    /** Returns true while the deferred request must keep waiting. */
+    private BooleanSupplier waitCondition = Client::never;
 
-    /** The command that is being carried out. */
     private @Nullable KnownCommand current;
 
-    /** Whether its answer comes later. */
+    /** True if the current command replies asynchronously. */
     private boolean answersLater;
 
     Client(Commands commands, ClientConnection connection, FrontEnd frontEnd) {
         this.commands = commands;
         this.connection = connection;
         this.frontEnd = frontEnd;
-        this.authorizer = new Authorizer(this);
+        this.authorizer = new CommandAuthorizer(this);
         this.async = new AsyncCommand(this);
-        this.latest = new LatestStart(frontEnd.node(), connection);
+        this.latest = new LatestPositionWaiter(frontEnd.node(), connection);
         this.transaction = new Transaction(this);
     }
 
-    /** All commands, and the objects that they share. */
     public Commands commands() {
         return commands;
     }
 
-    /** Objects that all connections share. */
     public FrontEnd frontEnd() {
         return frontEnd;
     }
 
-    /** The node that serves the client. */
     public Node node() {
         return frontEnd.node();
     }
 
-    /** The client's connection. */
     public ClientConnection connection() {
         return connection;
     }
 
-    /** The client's session. */
     public Session session() {
         return connection.session();
     }
 
-    /** The client's user and rights. */
+    /** Returns the client's user and permissions. */
     public ClientAccess access() {
         return connection.access();
     }
 
-    /** Writer for the reply to the current command. */
+    /** Returns the writer for the reply to the current command. */
     public RespWriter reply() {
         return connection.reply();
     }
 
-    /** Answers the current command with OK. */
     public void replyOk() {
         connection.reply().simple("OK");
     }
 
-    /** Work of commands that no event loop may do. */
+    /** Returns the runner for work that must not block the event loop. */
     public AsyncCommand async() {
         return async;
     }
 
-    /** The transaction between MULTI and EXEC. */
     public Transaction transaction() {
         return transaction;
     }
@@ -176,7 +168,7 @@ public final class Client implements RequestHandler {
         return false;
     }
 
-    // ---- Requests
+    // ---- Request dispatch
 
     @Override
     public void handle(Arguments request) {
@@ -186,8 +178,8 @@ public final class Client implements RequestHandler {
             if (access().isLimited() && !authorizer.authorizes(command, request)) {
                 return;
             }
-            requireRoom(command);
-            requirePlace(command, request);
+            reserveMemory(command);
+            requireAllowedInCurrentMode(command, request);
             session().onCommand(command);
             handle(command, request, commands.parse(command, request, this));
         } catch (RefusedException e) {
@@ -205,23 +197,24 @@ public final class Client implements RequestHandler {
         }
         CommandEntry command = commands.find(request.bytes(0));
         if (command == null) {
-            throw new RefusedException(UnknownCommand.text(request, commands.table().names()));
+            throw new RefusedException(UnknownCommandError.text(request, commands.table().names()));
         }
         return command;
     }
 
-    private void requireRoom(CommandEntry command) {
+    private void reserveMemory(CommandEntry command) {
         if (!command.isWrite()) {
             long bytes = connection.requestBytes();
-            Failure noMemory = connection.takeMemory((GROWTH - 1) * bytes, GROWTH * bytes);
+            Failure noMemory =
+                    connection.takeMemory((MEMORY_FACTOR - 1) * bytes, MEMORY_FACTOR * bytes);
             if (noMemory != null) {
                 throw new RefusedException(noMemory);
             }
         }
     }
 
-    /** Refuses a command that cannot come where it does. */
-    private void requirePlace(CommandEntry command, Arguments request) {
+    /** Rejects a command that is not allowed in subscriber mode or in a transaction. */
+    private void requireAllowedInCurrentMode(CommandEntry command, Arguments request) {
         if (anyState(ClientState::isRestricted) && !command.command().goesWithMessages()) {
             throw new RefusedException(
                     "ERR Can't execute '"
@@ -254,9 +247,9 @@ public final class Client implements RequestHandler {
             reply().simple("QUEUED");
             return;
         }
-        obstacle = obstacleTo(request);
-        if (obstacle.getAsBoolean()) {
-            parked = words;
+        waitCondition = waitConditionOf(request);
+        if (waitCondition.getAsBoolean()) {
+            deferred = words;
             return;
         }
         if (request instanceof Request.Follow) {
@@ -271,8 +264,8 @@ public final class Client implements RequestHandler {
         }
     }
 
-    /** Tells whether a request has to wait, now and later. */
-    private BooleanSupplier obstacleTo(Request request) {
+    /** Returns a condition that is true for as long as the request must wait. */
+    private BooleanSupplier waitConditionOf(Request request) {
         return switch (request) {
             case Request.Now now -> now.mustWait();
             case Request.Append(var write, _) ->
@@ -289,21 +282,22 @@ public final class Client implements RequestHandler {
         return false;
     }
 
-    /** Whether an append has to wait, because a read before it would see its events. */
+    /** Returns true if an append must wait because an earlier read would see its events. */
     boolean mustWait(Command.Write write) {
-        return connection.hasUnboundedReads() || (connection.hasEventReads() && hasGivenIds(write));
+        return connection.hasUnboundedReads()
+                || (connection.hasEventReads() && hasClientEventIds(write));
     }
 
     /**
-     * Whether earlier appends or reads are under way. A command that has the server append or erase
-     * waits for them: a read sees an erasure whatever its watermark.
+     * Returns true if appends or reads are in flight. A command that makes the server append or
+     * erase must wait for them, because a read sees an erasure regardless of its watermark.
      */
     public boolean hasRequestsUnderWay() {
         return connection.hasAppends() || connection.hasReads();
     }
 
-    /** Whether an EGET may look for one of the events; nobody can know generated ids before. */
-    private static boolean hasGivenIds(Command.Write write) {
+    /** Returns true if the client supplied an event id, which an earlier EGET could be reading. */
+    private static boolean hasClientEventIds(Command.Write write) {
         for (NewEvent event : write.events()) {
             if (event.id() != null) {
                 return true;
@@ -313,12 +307,12 @@ public final class Client implements RequestHandler {
     }
 
     /**
-     * Carries a request out.
+     * Executes a request.
      *
-     * @param stored events of its transaction, which reads do not see; null if there are none
+     * @param stored the events of the enclosing transaction, which reads must not see; may be null
      */
-    void run(CommandEntry command, Request request, @Nullable StoredEvents stored) {
-        KnownCommand outer = current; // EXEC carries out others
+    void run(CommandEntry command, Request request, @Nullable TransactionEvents stored) {
+        KnownCommand outer = current; // EXEC calls this method recursively
         boolean outerAnswersLater = answersLater;
         current = command;
         answersLater = false;
@@ -340,12 +334,12 @@ public final class Client implements RequestHandler {
         answersLater = outerAnswersLater;
     }
 
-    /** The command that is being carried out; null if none is. */
+    /** Returns the command that is executing, or null. */
     public @Nullable KnownCommand current() {
         return current;
     }
 
-    /** Runs a part of a command, which may end with an error reply. */
+    /** Runs part of a command and turns a rejection into an error reply. */
     void answer(Runnable part) {
         try {
             part.run();
@@ -354,12 +348,12 @@ public final class Client implements RequestHandler {
         }
     }
 
-    /** Notes that the command that is being carried out gets its reply from elsewhere. */
+    /** Marks the current command as replying asynchronously. */
     public void answerLater() {
         answersLater = true;
     }
 
-    /** Hands an append to its bucket. */
+    /** Submits an append to its bucket. */
     void append(PendingAppend append) {
         Failure refusal = connection.append(append);
         if (refusal != null) {
@@ -369,7 +363,7 @@ public final class Client implements RequestHandler {
         answerLater();
     }
 
-    private void read(CommandEntry command, Read read, @Nullable StoredEvents stored) {
+    private void read(CommandEntry command, Read read, @Nullable TransactionEvents stored) {
         if (stored != null && stored.has(read.eventId())) {
             reply().nullValue();
             return;
@@ -381,14 +375,14 @@ public final class Client implements RequestHandler {
         answerLater();
     }
 
-    /** Answers a command that is not carried out, which ends a transaction as well. */
+    /** Sends an error for a command that was not executed, and aborts any open transaction. */
     void reject(@Nullable CommandEntry command, String text) {
         transaction.onRejected();
         connection.replyError(text);
         connection.onRejected(command);
     }
 
-    // ---- Requests that wait
+    // ---- Waiting requests
 
     @Override
     public boolean isWaiting() {
@@ -400,18 +394,18 @@ public final class Client implements RequestHandler {
         if (async.isPending()) {
             return async.finish();
         }
-        Arguments request = parked;
-        if (request == null || obstacle.getAsBoolean()) {
+        Arguments request = deferred;
+        if (request == null || waitCondition.getAsBoolean()) {
             return false;
         }
-        parked = null;
+        deferred = null;
         handle(request);
         return true;
     }
 
     @Override
     public boolean keepsRequest() {
-        return parked != null || async.isPending();
+        return deferred != null || async.isPending();
     }
 
     @Override
@@ -422,7 +416,7 @@ public final class Client implements RequestHandler {
     @Override
     public boolean dropRequest() {
         boolean had = keepsRequest();
-        parked = null;
+        deferred = null;
         latest.drop();
         async.drop();
         return had;
@@ -442,7 +436,7 @@ public final class Client implements RequestHandler {
         return !anyState(ClientState::isRestricted) && !transaction.isOpen();
     }
 
-    // ---- What requests leave behind
+    // ---- State that outlives a request
 
     @Override
     public long heldBytes() {
@@ -467,13 +461,13 @@ public final class Client implements RequestHandler {
     }
 
     @Override
-    public void onChangedRights(boolean isGone) {
+    public void onChangedRights(boolean isUserDeleted) {
         boolean isBusy =
                 anyState(ClientState::isBusy) || transaction.isOpen() || transaction.isRunning();
-        if (!isGone && !isBusy) {
+        if (!isUserDeleted && !isBusy) {
             return;
         }
-        if (async.isPending()) { // a user who changed his own rights gets his answer
+        if (async.isPending()) { // still reply to a user who changed their own permissions
             ClientState subscriptions = states[Kind.SUBSCRIPTIONS.ordinal()];
             if (subscriptions != null) {
                 subscriptions.end(/* reason= */ null);

@@ -5,15 +5,15 @@ import io.sierra.server.resp.Arguments;
 import io.sierra.server.spec.CommandSpec;
 
 /**
- * A command in the table of {@link Commands}.
+ * A command's specification and implementation, as registered in {@link Commands}.
  *
- * @param isWrite whether it appends events
+ * @param isWrite true if the command appends events
  */
 public record CommandEntry(int index, CommandSpec spec, ServerCommand command, boolean isWrite)
         implements KnownCommand {
     private static final String PACKAGE = CommandEntry.class.getPackageName();
 
-    /** The entry of a command, with an object of the class that {@code commands.json} names. */
+    /** Creates an entry by instantiating the class that {@code commands.json} names. */
     static CommandEntry of(int index, CommandSpec spec) {
         try {
             Object command =
@@ -37,14 +37,14 @@ public record CommandEntry(int index, CommandSpec spec, ServerCommand command, b
         return command.shownElements(request);
     }
 
-    /** Whether a request has a right number of elements, also for the subcommand that it names. */
+    /** Returns true if the request has a valid arity for the command and its subcommand. */
     public boolean acceptsCount(Arguments request) {
         CommandSpec subcommand = spec.subcommandOf(request);
         return spec.acceptsCount(request.count())
                 && (subcommand == null || subcommand.acceptsCount(request.count()));
     }
 
-    /** The name with the subcommand of a request: {@code get}, {@code client|id}. */
+    /** Returns the name including any subcommand, such as {@code get} or {@code client|id}. */
     String fullName(Arguments request) {
         CommandSpec subcommand = spec.subcommandOf(request);
         return subcommand == null ? spec.name() : spec.name() + "|" + subcommand.name();

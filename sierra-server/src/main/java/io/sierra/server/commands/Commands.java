@@ -33,14 +33,14 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** All commands of a server, found by their names, and the objects that they share. */
+/** The server's command registry, and the services that the commands share. */
 public final class Commands implements RequestHandler.Factory {
     private static final int SLOTS = 256;
 
     private final CommandTable table;
     private final List<CommandEntry> entries = new ArrayList<>();
 
-    /** The entries by a hash of their names, so that none is looked for with a new object. */
+    /** Open-addressing hash table by command name, so that a lookup allocates nothing. */
     private final @Nullable CommandEntry[] slots = new CommandEntry[SLOTS];
 
     private final WordOptions options;
@@ -55,9 +55,9 @@ public final class Commands implements RequestHandler.Factory {
     private int seconds;
 
     /**
-     * The commands of a table.
+     * Instantiates all commands of a table, with the default retention options.
      *
-     * @param keyRule the current rule for the partition keys of streams
+     * @param keyRule supplies the current rule that derives partition keys from stream ids
      */
     public Commands(
             CommandTable table,
@@ -69,7 +69,7 @@ public final class Commands implements RequestHandler.Factory {
         this(table, options, keyRule, facts, info, groups, RetentionOptions.DEFAULT);
     }
 
-    /** The same with other settings of the work for rules. */
+    /** Instantiates all commands of a table, with the given retention options. */
     public Commands(
             CommandTable table,
             FrontEndOptions options,
@@ -81,7 +81,7 @@ public final class Commands implements RequestHandler.Factory {
         this(table, options, keyRule, facts, info, groups, retentionOptions, SettingValues.NONE);
     }
 
-    /** The same with the settings that {@code CONFIG GET} returns. Not public API. */
+    /** Also takes the settings that {@code CONFIG GET} returns. Not public API. */
     public Commands(
             CommandTable table,
             FrontEndOptions options,
@@ -113,18 +113,17 @@ public final class Commands implements RequestHandler.Factory {
         ping = Objects.requireNonNull(find("ping".getBytes(StandardCharsets.US_ASCII)));
     }
 
-    /** The command of this name, letters in any case; null if there is none. */
+    /** Returns the command with this case-insensitive name, or null. */
     public @Nullable CommandEntry find(byte[] name) {
         int slot = slotOf(name);
         CommandEntry candidate = slots[slot];
-        while (candidate != null && !isSpelled(candidate.name(), name)) {
+        while (candidate != null && !equalsIgnoreCase(candidate.name(), name)) {
             slot = next(slot);
             candidate = slots[slot];
         }
         return candidate;
     }
 
-    /** The descriptions of all commands. */
     public CommandTable table() {
         return table;
     }
@@ -134,27 +133,24 @@ public final class Commands implements RequestHandler.Factory {
         return settings;
     }
 
-    /** Facts about the server. */
     public ServerFacts facts() {
         return facts;
     }
 
-    /** The report of {@code INFO}. */
     public InfoReport info() {
         return info;
     }
 
-    /** Groups of subscriptions. */
+    /** Returns the manager of the {@code EPSUB} consumer groups. */
     public Groups groups() {
         return groups;
     }
 
-    /** Groups of workers on streams. */
+    /** Returns the manager of the {@code XREADGROUP} consumer groups. */
     public StreamGroups streamGroups() {
         return streamGroups;
     }
 
-    /** Rules for how long events stay. */
     public Retention retention() {
         return retention;
     }
@@ -168,10 +164,7 @@ public final class Commands implements RequestHandler.Factory {
         return command.command().parse(new Words(command.spec(), request, options), client);
     }
 
-    /**
-     * The keys among the elements of a request, which are stream ids, in its order; empty if the
-     * request is malformed.
-     */
+    /** Returns a request's keys (stream ids) in order, or empty if the request is malformed. */
     public Optional<List<byte[]>> keysIn(CommandEntry command, Arguments request, Client client) {
         CommandSpec subcommand = command.spec().subcommandOf(request);
         boolean hasOwnKeys =
@@ -217,7 +210,7 @@ public final class Commands implements RequestHandler.Factory {
         }
     }
 
-    private static boolean isSpelled(String lowerCase, byte[] name) {
+    private static boolean equalsIgnoreCase(String lowerCase, byte[] name) {
         if (name.length != lowerCase.length()) {
             return false;
         }

@@ -7,8 +7,8 @@ import io.sierra.server.resp.RespWriter;
 import java.util.List;
 
 /**
- * Command that the event loop answers by itself. Libraries send most of these to find out whom they
- * talk to, so the answers are Redis's, down to the texts of errors.
+ * Base class for commands that the event loop answers directly. Client libraries use most of these
+ * commands to identify the server, so replies and error texts match those of Redis.
  */
 public abstract class ImmediateCommand implements ServerCommand {
     @Override
@@ -25,7 +25,7 @@ public abstract class ImmediateCommand implements ServerCommand {
                 : new Request.Now(answer);
     }
 
-    /** Whether a request has the server append events, which need their place in a pipeline. */
+    /** Returns true if the request makes the server append, and so must keep its pipeline order. */
     protected boolean appends(Arguments request) {
         return false;
     }
@@ -36,13 +36,12 @@ public abstract class ImmediateCommand implements ServerCommand {
     }
 
     /**
-     * Answers a request with a right number of arguments.
+     * Executes a request whose arity has been validated.
      *
-     * @throws RefusedException as long as nothing is written
+     * @throws RefusedException to send an error; only allowed before any reply bytes are written
      */
     protected abstract void answer(Arguments request, Client client);
 
-    /** Refuses a request with an unknown subcommand. */
     protected static RefusedException unknownSubcommand(Arguments request) {
         return new RefusedException(
                 "ERR unknown subcommand '"

@@ -9,20 +9,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a misspelt option from a stream id, in commands that take both in the same place. SierraDB
- * takes {@code EXPECTED_VERSON 3} after an event for the stream {@code EXPECTED_VERSON} with an
- * event {@code 3}.
+ * Detects misspelt options in commands that accept an option or a stream id at the same position.
+ * Without this check, {@code EXPECTED_VERSON 3} after an event would append an event named {@code
+ * 3} to the stream {@code EXPECTED_VERSON}, as it does in the Rust server.
  */
 public final class OptionWords {
     private final List<String> options;
     private final int shortest;
     private final int longest;
 
-    /**
-     * The options of a command.
-     *
-     * @param options in upper case ASCII
-     */
+    /** Creates a detector for the given option names, which must be upper-case ASCII. */
     public OptionWords(String... options) {
         this.options = List.of(options);
         this.shortest = this.options.stream().mapToInt(String::length).min().orElseThrow() - 1;
@@ -30,25 +26,25 @@ public final class OptionWords {
     }
 
     /**
-     * Refuses the next word if it stands where a stream id may and is nearly an option: written in
-     * capitals, one slip away, and followed by a value of that option.
+     * Rejects the next argument if it looks like a misspelt option: it has no lower-case letters,
+     * is one typo away from an option, and is followed by a valid value for that option.
      *
-     * @param takeValue takes a value of this option, or refuses what follows
+     * @param takeValue consumes a value of the given option, or throws if the value is invalid
      */
     public void refuseMisspelt(Words words, Consumer<String> takeValue) {
         byte[] word = words.peekWord();
-        String meant =
+        String intended =
                 word == null || !isInCapitals(word)
                         ? null
-                        : meantBy(word, words.options().idsLikeOptions());
-        if (meant != null && isFollowed(words, () -> takeValue.accept(meant))) {
+                        : intendedOption(word, words.options().idsLikeOptions());
+        if (intended != null && isFollowedByValue(words, () -> takeValue.accept(intended))) {
             throw Words.invalidArgument(
                     "did you mean %s instead of '%s'? To use this word as a stream id, list that stream first or add the id to the setting stream.ids_like_options"
-                            .formatted(meant, new String(word, StandardCharsets.UTF_8)));
+                            .formatted(intended, new String(word, StandardCharsets.UTF_8)));
         }
     }
 
-    private static boolean isFollowed(Words words, Runnable takeValue) {
+    private static boolean isFollowedByValue(Words words, Runnable takeValue) {
         int word = words.position();
         words.skip();
         try {
@@ -61,7 +57,7 @@ public final class OptionWords {
         }
     }
 
-    /** Whether a word may be an option; most stream ids are ruled out after a letter or two. */
+    /** A cheap filter by length and case that rules out most stream ids within two letters. */
     private boolean isInCapitals(byte[] word) {
         if (word.length < shortest || word.length > longest) {
             return false;
@@ -74,7 +70,7 @@ public final class OptionWords {
         return true;
     }
 
-    private @Nullable String meantBy(byte[] word, Set<String> streams) {
+    private @Nullable String intendedOption(byte[] word, Set<String> streams) {
         String text = new String(word, StandardCharsets.UTF_8);
         for (String option : options) {
             if (DidYouMean.isOneSlip(text, option) && !streams.contains(text)) {

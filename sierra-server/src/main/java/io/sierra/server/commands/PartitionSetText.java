@@ -13,18 +13,18 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Partitions as clients name them: {@code *}, ids and keys with commas between them, or a range of
- * ids {@code first-last}. Blanks around ids and keys are dropped.
+ * Parses a set of partitions: {@code *}, a comma-separated list of ids and keys, or an id range
+ * {@code first-last}. Whitespace around ids and keys is ignored.
  */
 public final class PartitionSetText {
-    /** Description of a set of partitions, for errors. */
+    /** The accepted syntax, for error messages. */
     public static final String FORM =
             "*, partition id or key, a comma-separated list of them or a range of ids"
                     + " (first-last)";
 
     private PartitionSetText() {}
 
-    /** The set, or null if the text is none. */
+    /** Returns the parsed set, or null if the text is invalid. */
     public static @Nullable PartitionSet parse(byte[] text) {
         String words = new String(text, StandardCharsets.UTF_8);
         if (words.equals("*")) {

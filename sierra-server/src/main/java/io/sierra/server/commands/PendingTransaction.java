@@ -12,8 +12,8 @@ import io.sierra.server.resp.ErrorReplies;
 import java.util.List;
 
 /**
- * An EXEC whose events are being appended, all as one. Its other commands are carried out when they
- * are stored and everything before the EXEC has been answered.
+ * An EXEC whose events are in flight as one atomic append. The transaction's other commands run
+ * once the events are committed and all requests before the EXEC have been answered.
  */
 final class PendingTransaction extends PendingAppend {
     private final Transaction transactions;
@@ -46,7 +46,7 @@ final class PendingTransaction extends PendingAppend {
 
     @Override
     protected void writeAppended(Appended appended, ReplyQueue out) {
-        StoredEvents stored = new StoredEvents(appended, startNanos());
+        TransactionEvents stored = new TransactionEvents(appended, startNanos());
         out.inPlace(() -> transactions.reply().write(commands, version(), stored));
     }
 

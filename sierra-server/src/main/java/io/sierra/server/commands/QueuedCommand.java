@@ -7,10 +7,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command between MULTI and EXEC: its form has been checked, and nothing of it is done.
+ * A command between MULTI and EXEC that has been parsed but not executed.
  *
  * @param words the command as the client sent it
- * @param answer answers its stored events in place of the request's own form; null for most
+ * @param answer writes a custom reply for the appended events; null to use the request's reply
  */
 record QueuedCommand(
         CommandEntry command,

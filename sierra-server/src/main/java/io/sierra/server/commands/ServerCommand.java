@@ -5,46 +5,45 @@ import io.sierra.server.resp.Arguments;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that clients can send. {@code commands.json} names its class, describes it to clients
- * and has the rights that it takes. One object serves all clients, so it has no state.
+ * The implementation of a client command. {@code commands.json} gives the command's class,
+ * documentation and ACL categories. One instance serves all clients, so it must be stateless.
  */
 public interface ServerCommand {
     /**
-     * Turns the words of a client into a request. Does nothing else yet: the request may wait, or
-     * nobody wants to know more than its {@link Request#streams}.
+     * Parses the arguments into a request. Must have no side effects, because the request may be
+     * deferred, or be parsed only for its {@link Request#streams}.
      *
-     * @throws io.sierra.server.connection.RefusedException if the words are wrong
+     * @throws io.sierra.server.connection.RefusedException if the arguments are invalid
      */
     Request parse(Words words, Client client);
 
     /**
-     * Hint on what to send instead if the command cannot be part of a transaction, empty if there
-     * is nothing; null if it can. Commands cannot whose answer comes in several parts or when there
-     * are events.
+     * Returns null if the command is allowed in a transaction, or else a hint (possibly empty) to
+     * add to the error. Commands that block or send several replies are not allowed.
      */
     default @Nullable String insteadInTransaction() {
         return null;
     }
 
-    /** Whether it is carried out between MULTI and EXEC, and not queued. */
+    /** Returns true if the command runs immediately between MULTI and EXEC. */
     default boolean isNeverQueued() {
         return false;
     }
 
-    /** Whether later commands may be carried out before this one of a transaction. */
+    /** Returns true if requests after EXEC may run before this queued command. */
     default boolean mayBeOvertaken() {
         return false;
     }
 
     /**
-     * Whether clients that listen to channels may send it in RESP2. Most answers could not be told
-     * from messages there.
+     * Returns true if the command is allowed in RESP2 subscriber mode, where most replies would be
+     * indistinguishable from messages.
      */
     default boolean goesWithMessages() {
         return false;
     }
 
-    /** Elements of a request that the slow log may show; see {@link CommandEntry#shownElements}. */
+    /** Returns how many request elements the slow log may show. The rest are redacted. */
     default int shownElements(Arguments request) {
         return request.count();
     }

@@ -6,28 +6,27 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import org.jspecify.annotations.Nullable;
 
-/** Partition keys of streams that clients ask for. */
+/** Resolves and validates the partition key of a stream that a client requests. */
 public final class StreamKeys {
     private StreamKeys() {}
 
     /**
-     * Why a stream cannot be asked for.
+     * Returns the reason why the stream cannot be accessed with this key, or null if it can.
      *
-     * @param named its key if the client names one
-     * @return null if it can
+     * @param explicitKey the partition key that the client supplied, if any
      */
     public static @Nullable Failure problemWith(
-            KeyRule rule, StreamId streamId, @Nullable PartitionKey named) {
+            KeyRule rule, StreamId streamId, @Nullable PartitionKey explicitKey) {
         if (!rule.isKnownFor(streamId)) {
-            return new Failure.NoLeader(0); // there is no cluster yet, so no partition has one
+            return new Failure.NoLeader(0); // the cluster has not formed yet
         }
-        String problem = named == null ? null : rule.problemWith(streamId, named);
+        String problem = explicitKey == null ? null : rule.problemWith(streamId, explicitKey);
         return problem == null ? null : new Failure.InvalidArgument(problem);
     }
 
-    /** The key that is named or, if none is, the stream's own. */
+    /** Returns the client's key if present, or else the key derived from the stream id. */
     public static PartitionKey keyOf(
-            KeyRule rule, StreamId streamId, @Nullable PartitionKey named) {
-        return named == null ? rule.keyOf(streamId) : named;
+            KeyRule rule, StreamId streamId, @Nullable PartitionKey explicitKey) {
+        return explicitKey == null ? rule.keyOf(streamId) : explicitKey;
     }
 }

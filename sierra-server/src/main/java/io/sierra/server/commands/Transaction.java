@@ -13,11 +13,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transaction of a client between MULTI and EXEC. Many libraries wrap every pipeline in these.
+ * A client's MULTI/EXEC state. Many libraries wrap every pipeline in a transaction.
  *
- * <p>All events of a transaction are appended first and as one, as by EMAPPEND. Once they are
- * stored, the other commands are carried out, and EXEC answers an array with the reply to each
- * command. A refused transaction has therefore done nothing at all.
+ * <p>EXEC first appends all events of the transaction atomically, like EMAPPEND. It then executes
+ * the other commands and returns an array of all replies. A rejected transaction has no effect.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class Transaction {
@@ -34,7 +33,7 @@ public final class Transaction {
     /** Commands since MULTI; null outside of a transaction. */
     private @Nullable TransactionQueue queue;
 
-    /** Transaction with more to do when its events are stored; null if there is none. */
+    /** The in-flight transaction that blocks later requests, or null. */
     private @Nullable PendingTransaction running;
 
     Transaction(Client client) {
@@ -42,30 +41,25 @@ public final class Transaction {
         this.reply = new TransactionReply(client);
     }
 
-    /** Whether commands are being queued. */
+    /** Returns true between MULTI and EXEC. */
     public boolean isOpen() {
         return queue != null;
     }
 
     /**
-     * Whether an EXEC still has commands to carry out that no later one may overtake: no further
-     * request is taken in. Transactions that only append are under way together.
+     * Returns true if an EXEC still has commands to run that later requests must not overtake.
+     * Transactions that only append do not block, so several can be in flight.
      */
     boolean isRunning() {
         return running != null;
     }
 
-    /** Memory of the queued commands. */
     long heldBytes() {
         TransactionQueue open = queue;
         return open == null ? 0 : open.heldBytes();
     }
 
-    /**
-     * Queues a command.
-     *
-     * @throws RefusedException if it cannot be part of the transaction
-     */
+    /** Queues a command, or throws {@link RefusedException} if it cannot join the transaction. */
     void add(QueuedCommand queued) {
         TransactionQueue open = Objects.requireNonNull(queue);
         open.add(queued);
@@ -73,10 +67,10 @@ public final class Transaction {
     }
 
     /**
-     * Queues a command whose event the server has made, and says so.
+     * Queues a command whose event the server generated, and replies {@code QUEUED}.
      *
-     * @param append null if it has nothing to store; nor has it if an earlier one has the same
-     * @param answer answers it within EXEC, given what it has stored
+     * @param append null if there is nothing to append; ignored if its event id is already queued
+     * @param answer writes the command's reply within EXEC, given the append result
      */
     public void addPrepared(
             CommandEntry command,
@@ -85,7 +79,9 @@ public final class Transaction {
             Consumer<@Nullable Appended> answer) {
         try {
             add(
-                    append == null || !Objects.requireNonNull(queue).notePrepared(append.event())
+                    append == null
+                                    || !Objects.requireNonNull(queue)
+                                            .registerPrepared(append.event())
                             ? new QueuedCommand(
                                     command, words, new Request.Now(() -> answer.accept(null)))
                             : new QueuedCommand(
@@ -96,13 +92,13 @@ public final class Transaction {
         }
     }
 
-    /** Answers a command that could not be prepared; EXEC does nothing then. */
+    /** Sends an error for a command that could not be prepared, and makes EXEC fail. */
     public void refuse(String error) {
         onRejected();
         client.connection().replyError(error);
     }
 
-    /** Notes a refused command. In a transaction it means that EXEC does nothing. */
+    /** Makes EXEC fail if a transaction is open. */
     void onRejected() {
         TransactionQueue open = queue;
         if (open != null) {
@@ -110,7 +106,6 @@ public final class Transaction {
         }
     }
 
-    /** Begins a transaction. */
     public void begin() {
         if (isOpen()) {
             throw new RefusedException("ERR MULTI calls can not be nested");
@@ -119,13 +114,13 @@ public final class Transaction {
         client.session().queues(0);
     }
 
-    /** Forgets what is queued. */
+    /** Discards the queued commands and leaves the transaction. */
     public void drop() {
         queue = null;
         client.session().queues(Session.NO_TRANSACTION);
     }
 
-    /** Whether EXEC has to wait for earlier requests, as its queued commands would. */
+    /** Returns true if a queued command, and therefore EXEC, must wait for earlier requests. */
     public boolean mustWait() {
         TransactionQueue open = queue;
         if (open == null) {
@@ -136,7 +131,6 @@ public final class Transaction {
                 || (write != null && client.mustWait(write));
     }
 
-    /** Carries out what is queued. */
     public void execute() {
         TransactionQueue sent = queue;
         drop();
@@ -158,7 +152,7 @@ public final class Transaction {
         KnownCommand exec = Objects.requireNonNull(client.current());
         PendingTransaction transaction =
                 new PendingTransaction(write, client.connection(), exec, this, sent.commands());
-        if (sent.keepsOthersWaiting()) {
+        if (sent.blocksLaterRequests()) {
             running = transaction;
         }
         client.append(transaction);
@@ -168,7 +162,7 @@ public final class Transaction {
         return reply;
     }
 
-    /** Notes that a transaction has been answered, or that its client is gone. */
+    /** Called when a transaction has been answered or its client has disconnected. */
     void onFinished(PendingTransaction transaction) {
         if (running == transaction) {
             running = null;

@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that a client has sent since MULTI. Together they may be as large as a single command.
- * Once it is known that EXEC will do nothing, the queue is empty and stays so.
+ * The commands that a client has sent since MULTI. Their total size is subject to the limits of a
+ * single request. After an abort, the queue stays empty.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class TransactionQueue {
@@ -33,7 +33,7 @@ final class TransactionQueue {
     private final Set<EventId> preparedIds = new HashSet<>();
     private @Nullable PartitionKey partitionKey;
 
-    /** First stream that has to have this key, for the error if another one has not. */
+    /** The stream that determined the partition key, for the error about a key mismatch. */
     private @Nullable StreamId firstStream;
 
     private @Nullable String problem;
@@ -45,19 +45,17 @@ final class TransactionQueue {
         this.limits = limits;
     }
 
-    /** The commands in the order in which they came. */
     List<QueuedCommand> commands() {
         return commands;
     }
 
-    /** The events and conditions of the transaction as one append, or null if there are none. */
+    /** Returns all events and version checks as one append, or null if there are none. */
     Command.@Nullable Write write() {
         PartitionKey key = partitionKey;
         return key == null ? null : new Command.AppendMany(key, events, checks);
     }
 
-    /** Whether later commands have to wait until the transaction is done. */
-    boolean keepsOthersWaiting() {
+    boolean blocksLaterRequests() {
         return !commands.stream().allMatch(TransactionQueue::mayBeOvertaken);
     }
 
@@ -66,23 +64,22 @@ final class TransactionQueue {
                 || queued.command().command().mayBeOvertaken();
     }
 
-    /** Whether there are commands that need the ends of all partitions at one instant. */
+    /** Returns true if a queued read needs a consistent snapshot of all partitions. */
     boolean isOfOneInstant() {
         return commands.stream()
                 .anyMatch(queued -> queued.request() instanceof Read read && read.isOfOneInstant());
     }
 
-    /** The error that EXEC will answer, or null. */
+    /** Returns the error that EXEC will send, or null. */
     @Nullable String problem() {
         return problem;
     }
 
-    /** Memory of the queued commands. */
     long heldBytes() {
         return heldBytes;
     }
 
-    /** Makes EXEC do nothing and answer this error. The first error counts. */
+    /** Makes EXEC fail with this error, unless the transaction is already aborted. */
     void abort(String error) {
         if (problem == null) {
             problem = error;
@@ -95,22 +92,18 @@ final class TransactionQueue {
         }
     }
 
-    /** Notes an event that the server has made; returns false if an earlier command has it. */
-    boolean notePrepared(NewEvent event) {
+    /** Registers a server-generated event. Returns false if its id is already queued. */
+    boolean registerPrepared(NewEvent event) {
         EventId id = event.id();
         return problem != null || id == null || preparedIds.add(id);
     }
 
-    /**
-     * Adds a command.
-     *
-     * @throws RefusedException if it cannot be part of this transaction
-     */
+    /** Adds a command, or throws {@link RefusedException} if it cannot join the transaction. */
     void add(QueuedCommand queued) {
         if (problem != null) {
             return;
         }
-        requireRoom(queued.words());
+        requireWithinLimits(queued.words());
         if (queued.request() instanceof Request.Append append) {
             add(append);
         }
@@ -135,7 +128,7 @@ final class TransactionQueue {
         events.addAll(write.events());
     }
 
-    private void requireRoom(Arguments words) {
+    private void requireWithinLimits(Arguments words) {
         lengthBytes += words.lengthBytes();
         arguments += words.count();
         if (lengthBytes > limits.maxRequestBytes()) {
@@ -164,7 +157,7 @@ final class TransactionQueue {
                                     + " append or the same {tag} in every stream id, or send the"
                                     + " appends without a transaction (in redis-py:"
                                     + " pipeline(transaction=False))");
-            // Some libraries show only the reply to the command, others only that to EXEC.
+            // Some libraries report only the command's error, and some only EXEC's, so send both.
             abort(ErrorReplies.ofTransaction(failure));
             throw new RefusedException(failure);
         }

@@ -12,17 +12,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers EXEC with an array of the replies to the queued commands, each in the shape that it has
- * outside of a transaction. Carries out the commands that do not append. All replies are queued at
- * once, so that no push can come in between.
+ * Writes the reply to EXEC: an array with the usual reply of each queued command. Also executes the
+ * commands that do not append. All replies are queued together, so that no push can interleave.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class TransactionReply {
     private final Client client;
 
     /**
-     * Limit for the replies that are made at once. Reads wait until there is room for their
-     * replies, but these do not, and a short request can have a long answer.
+     * Size limit for the replies that are written synchronously. Unlike reads, these replies have
+     * no back-pressure, and a short request can have a long reply.
      */
     private final int maxBytes;
 
@@ -31,30 +30,28 @@ final class TransactionReply {
         this.maxBytes = client.frontEnd().options().outputHighBytes();
     }
 
-    /**
-     * Answers an EXEC.
-     *
-     * @param stored its events; null if it has none
-     */
-    void write(List<QueuedCommand> commands, RespVersion version, @Nullable StoredEvents stored) {
+    /** Writes the reply. {@code stored} is null if the transaction appended no events. */
+    void write(
+            List<QueuedCommand> commands, RespVersion version, @Nullable TransactionEvents stored) {
         ClientConnection connection = client.connection();
         long bytes = 0;
         connection.reply(version).arrayHeader(commands.size());
         for (QueuedCommand queued : commands) {
             connection.onQueuedCommand(queued.words(), stored != null);
             CommandEntry command = queued.command();
-            Consumer<@Nullable Appended> own = queued.answer();
+            Consumer<@Nullable Appended> customReply = queued.answer();
             switch (queued.request()) {
-                case Request.Append(var write, _) when own != null -> {
+                case Request.Append(var write, _) when customReply != null -> {
                     Appended appended = Objects.requireNonNull(stored).next(write);
-                    client.run(command, new Request.Now(() -> own.accept(appended)), stored);
+                    client.run(
+                            command, new Request.Now(() -> customReply.accept(appended)), stored);
                 }
                 case Request.Append(var write, _) when write.events().isEmpty() -> {
                     connection.reply(version).simple("OK");
                     connection.onAnswered(command);
                 }
                 case Request.Append(var write, var reply) -> {
-                    StoredEvents events = Objects.requireNonNull(stored);
+                    TransactionEvents events = Objects.requireNonNull(stored);
                     reply.write(
                             write,
                             events.next(write),
@@ -64,7 +61,8 @@ final class TransactionReply {
                 }
                 case Request.Now now -> {
                     long before = connection.answeredBytes();
-                    Request answer = bytes > maxBytes ? new Request.Now(this::refuse) : now;
+                    Request answer =
+                            bytes > maxBytes ? new Request.Now(this::rejectAsTooLarge) : now;
                     client.async().inTransaction(() -> client.run(command, answer, stored));
                     bytes += connection.answeredBytes() - before;
                 }
@@ -74,7 +72,7 @@ final class TransactionReply {
         connection.onQueuedCommand(null, /* afterStoring= */ false);
     }
 
-    private void refuse() {
+    private void rejectAsTooLarge() {
         client.connection()
                 .replyError(
                         "ERR reply too large: the replies to server commands in one transaction are"

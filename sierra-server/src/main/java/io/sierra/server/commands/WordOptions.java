@@ -5,11 +5,11 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Settings and facts of the store that concern the words of clients.
+ * The settings that affect argument parsing.
  *
- * @param strictVersioning whether appends must say what they expect: {@code empty} or a version
- * @param idsLikeOptions stream ids that are meant though they look like misspelt options
- * @param keyRule the current rule for the partition keys of streams
+ * @param strictVersioning true if appends must expect {@code empty} or an exact version
+ * @param idsLikeOptions stream ids that are accepted although they look like misspelt options
+ * @param keyRule supplies the current rule that derives partition keys from stream ids
  */
 public record WordOptions(
         boolean strictVersioning, Set<String> idsLikeOptions, Supplier<KeyRule> keyRule) {

@@ -6,7 +6,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.internal.TagKeys;
+import io.sierra.server.commands.internal.TagKeyParser;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.spec.CommandHelp;
@@ -23,23 +23,21 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks through the words of a request. Every {@code take…} moves on if the next word is of the
- * wanted kind. If it is not, a mandatory word refuses the request with an error that says what was
- * expected, and an optional one is null or false.
+ * A cursor for parsing the arguments ("words") of a request. Each {@code take…} method consumes the
+ * next argument if it has the expected type. Otherwise a method for a required argument throws an
+ * error that says what was expected, and a method for an optional argument returns null or false.
  */
 public final class Words {
     private static final long MAX_PARTITION_ID = UnsignedNumber.MAX_PARTITION_ID;
 
-    /** Most names that a client may look for at once. */
+    /** Maximum number of event names in a filter. */
     private static final long MAX_NAMES = 1000;
 
-    /** Longest text that a client may look for. */
     private static final int MAX_SEARCHED_LENGTH_BYTES = 1024;
 
-    /** Longest text of a time. */
     private static final int MAX_TIME_LENGTH_BYTES = 64;
 
-    /** Longest part of a word that an error quotes. */
+    /** Maximum length of an argument quoted in an error. */
     private static final int MAX_QUOTED_LENGTH_BYTES = 64;
 
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
@@ -60,22 +58,20 @@ public final class Words {
         this.keyRule = options.keyRule().get();
     }
 
-    /** The whole request. */
     public Arguments request() {
         return request;
     }
 
-    /** The command's name in lower case, for a class that has several commands. */
+    /** Returns the lower-case command name, for classes that implement several commands. */
     public String command() {
         return command.name();
     }
 
-    /** Settings that concern the words of clients. */
     public WordOptions options() {
         return options;
     }
 
-    /** Refuses a request with too few or too many words for its command or subcommand, as Redis. */
+    /** Rejects a request with the wrong arity for its command or subcommand, as Redis does. */
     public void requireCount() {
         if (!command.acceptsCount(request.count())) {
             throw wrongCount(command.name());
@@ -86,43 +82,42 @@ public final class Words {
         }
     }
 
-    /** Whether the request asks for the command's subcommands. */
+    /** Returns true if the request is the HELP subcommand of a command with subcommands. */
     public boolean isHelp() {
         return request.count() == 2 && request.is(1, "HELP") && !command.subcommands().isEmpty();
     }
 
-    /** The answer to such a request. */
+    /** Returns the lines of the reply to the HELP subcommand. */
     public List<String> help() {
         return CommandHelp.of(command);
     }
 
-    /** Refuses a request of the wrong length. */
+    /** Returns Redis's "wrong number of arguments" error. */
     public static RefusedException wrongCount(String command) {
         return new RefusedException("ERR wrong number of arguments for '" + command + "' command");
     }
 
-    /** Whether all words are taken. */
     public boolean atEnd() {
         return position == request.count();
     }
 
-    /** Goes back to where a {@link #position} was taken. */
+    /** Rewinds to a position that {@link #position} returned. */
     public void backTo(int earlierPosition) {
         position = earlierPosition;
     }
 
-    /** Number of words that are taken, the command included. */
+    /** Returns the index of the next argument. The command name has index 0. */
     public int position() {
         return position;
     }
 
-    /** Refuses the request because of its next word, or because there is none. */
+    /** Returns the error for an unexpected or missing next argument. */
     public RefusedException unexpected(String expected) {
         String found = atEnd() ? "end of input" : request.kind(position).label();
         return invalidArgument("unexpected " + found + ": expected " + expected + butGot());
     }
 
-    /** Quotes the next word, as a suffix for an error; empty if it is neither text nor a number. */
+    /** Returns an error suffix that quotes the next argument, if it is text or a number. */
     private String butGot() {
         byte[] word = peekWord();
         if (word == null) {
@@ -133,7 +128,7 @@ public final class Words {
         }
         int length = Math.min(word.length, MAX_QUOTED_LENGTH_BYTES);
         while (length < word.length && (word[length] & 0xC0) == 0x80) {
-            length--; // inside a character
+            length--; // do not split a UTF-8 sequence
         }
         String text = new String(word, 0, length, StandardCharsets.UTF_8);
         return ", but got '"
@@ -141,7 +136,7 @@ public final class Words {
                 + (length < word.length ? "...'" : "'");
     }
 
-    /** Refuses the request because of {@code problem}, which names the argument. */
+    /** Returns an {@code INVALIDARG} error. {@code problem} should name the argument. */
     public static RefusedException invalidArgument(String problem) {
         return new RefusedException(new Failure.InvalidArgument(problem));
     }
@@ -154,48 +149,47 @@ public final class Words {
         return invalidArgument(problem);
     }
 
-    /** Refuses the request if there are further words. */
+    /** Rejects the request if arguments remain. */
     public void requireEnd() {
         if (!atEnd()) {
             throw unexpected("end of input");
         }
     }
 
-    /** Refuses an option that was there before. */
+    /** Rejects a duplicate option. */
     public static void requireFirst(boolean isFirst, String option) {
         if (!isFirst) {
             throw invalidArgument(option + " already specified");
         }
     }
 
-    /** Number of arguments that are still to take. */
     public int remaining() {
         return request.count() - position;
     }
 
-    /** Text of the next word or digits of the next number; null if it is of another kind. */
+    /** Returns the next argument without consuming it, or null unless it is text or a number. */
     public byte @Nullable [] peekWord() {
         boolean isWord = !atEnd() && (isText() || request.kind(position).isNumeric());
         return isWord ? request.bytes(position) : null;
     }
 
-    /** Takes the word that {@link #peekWord} showed. */
+    /** Consumes the next argument. */
     public void skip() {
         assert !atEnd();
         position++;
     }
 
-    /** Whether the next word can be text or data. */
+    /** Returns true if the next argument is a string, which may be binary. */
     public boolean isText() {
         return !atEnd() && request.kind(position).isText();
     }
 
-    /** Whether the next word is this one, in any case. */
+    /** Returns true if the next argument is this keyword, ignoring case. */
     public boolean isKeyword(String keyword) {
         return !atEnd() && request.is(position, keyword);
     }
 
-    /** Takes the next word if it is this one, in any case. */
+    /** Consumes the next argument and returns true if it is this keyword, ignoring case. */
     public boolean takeKeyword(String keyword) {
         boolean found = isKeyword(keyword);
         if (found) {
@@ -204,12 +198,12 @@ public final class Words {
         return found;
     }
 
-    /** An optional text or data. */
+    /** Consumes an optional string, which may be binary. */
     public byte @Nullable [] takeData() {
         return isText() ? request.bytes(position++) : null;
     }
 
-    /** A mandatory text, called {@code expected}. */
+    /** Consumes a required UTF-8 string, which errors describe as {@code expected}. */
     public String takeText(String expected) {
         if (!isUtf8()) {
             throw unexpected(expected);
@@ -217,7 +211,7 @@ public final class Words {
         return request.text(position++);
     }
 
-    /** A mandatory stream id, called {@code expected}. */
+    /** Consumes a required stream id, which errors describe as {@code expected}. */
     public StreamId takeStreamId(String expected) {
         if (!isUtf8()) {
             throw unexpected(expected);
@@ -231,7 +225,7 @@ public final class Words {
         return StreamId.ofUtf8(utf8);
     }
 
-    /** A mandatory event name. */
+    /** Consumes a required event name. */
     public byte[] takeEventName() {
         if (!isUtf8()) {
             throw unexpected("event name");
@@ -248,7 +242,7 @@ public final class Words {
         return utf8;
     }
 
-    /** The mandatory count after an option, and as many event names. */
+    /** Consumes the required count after an option, and that many event names. */
     public List<byte[]> takeEventNames(String option) {
         long count = takeNumber("number of names after " + option);
         if (count < 1 || count > MAX_NAMES) {
@@ -262,7 +256,7 @@ public final class Words {
         return names;
     }
 
-    /** The mandatory text after {@code CONTAINS}. */
+    /** Consumes the required text after {@code CONTAINS}. */
     public String takeSearchedText() {
         String text = takeText("text in UTF-8 after CONTAINS");
         int lengthBytes = request.bytes(position - 1).length;
@@ -274,7 +268,7 @@ public final class Words {
         return text;
     }
 
-    /** An optional UUID. */
+    /** Consumes an optional UUID. */
     public @Nullable UUID takeUuid() {
         UUID uuid = isText() ? UuidParser.parse(request.bytes(position)) : null;
         if (uuid != null) {
@@ -283,7 +277,7 @@ public final class Words {
         return uuid;
     }
 
-    /** A mandatory UUID, called {@code name}. */
+    /** Consumes a required UUID, which errors describe as {@code name}. */
     public UUID takeUuid(String name) {
         UUID uuid = takeUuid();
         if (uuid == null) {
@@ -295,7 +289,7 @@ public final class Words {
         return uuid;
     }
 
-    /** A mandatory UUID after an option. */
+    /** Consumes the required UUID after an option. */
     public UUID takeUuidAfter(String option) {
         UUID uuid = takeUuid();
         if (uuid == null) {
@@ -304,36 +298,36 @@ public final class Words {
         return uuid;
     }
 
-    /** A mandatory partition key. */
+    /** Consumes a required partition key. */
     public PartitionKey takePartitionKey() {
         PartitionKey key = takeKey();
         if (key == null) {
             throw isUtf8()
                     ? invalidArgument(
-                            "invalid partition key: expected a UUID" + aboutKeys() + butGot())
+                            "invalid partition key: expected a UUID" + keyExamples() + butGot())
                     : unexpected("partition key");
         }
         return key;
     }
 
-    /** The mandatory key after the option {@code PARTITION_KEY}. */
+    /** Consumes the required key after the option {@code PARTITION_KEY}. */
     public PartitionKey takeOptionalKey() {
         PartitionKey key = takeKey();
         if (key == null) {
-            throw unexpected("UUID after PARTITION_KEY" + aboutKeys());
+            throw unexpected("UUID after PARTITION_KEY" + keyExamples());
         }
         return key;
     }
 
-    /** An optional partition key, as a UUID or as a tag. */
+    /** Consumes an optional partition key, given as a UUID or a tag. */
     private @Nullable PartitionKey takeKey() {
         UUID uuid = takeUuid();
         if (uuid != null) {
             return PartitionKey.of(uuid);
         }
-        PartitionKey ofTag = isText() ? TagKeys.parse(request.bytes(position)) : null;
+        PartitionKey ofTag = isText() ? TagKeyParser.parse(request.bytes(position)) : null;
         if (ofTag != null) {
-            Failure problem = TagKeys.problemWith(keyRule);
+            Failure problem = TagKeyParser.problemWith(keyRule);
             if (problem != null) {
                 throw new RefusedException(problem);
             }
@@ -342,26 +336,24 @@ public final class Words {
         return ofTag;
     }
 
-    /** Hint where keys come from, to be put after what was expected. */
-    private String aboutKeys() {
+    /** Returns an error suffix with examples of valid partition keys. */
+    private String keyExamples() {
         return " (such as partition_key in the reply to an append)"
                 + (keyRule == KeyRule.TAG ? " or a tag (such as {order-1})" : "");
     }
 
     /**
-     * The partition key of a stream.
-     *
-     * @param named by the client; null if it names none
+     * Returns a stream's validated partition key. {@code explicitKey} is the client's key, if any.
      */
-    public PartitionKey keyOf(StreamId streamId, @Nullable PartitionKey named) {
-        Failure problem = StreamKeys.problemWith(keyRule, streamId, named);
+    public PartitionKey keyOf(StreamId streamId, @Nullable PartitionKey explicitKey) {
+        Failure problem = StreamKeys.problemWith(keyRule, streamId, explicitKey);
         if (problem != null) {
             throw new RefusedException(problem);
         }
-        return StreamKeys.keyOf(keyRule, streamId, named);
+        return StreamKeys.keyOf(keyRule, streamId, explicitKey);
     }
 
-    /** Takes an optional number of 64 unsigned bits; {@link #number} has it afterwards. */
+    /** Consumes an optional unsigned 64-bit number, which {@link #number} then returns. */
     public boolean takeNumber() {
         byte[] digits = peekWord();
         if (digits == null || !UnsignedNumber.isValid(digits)) {
@@ -372,7 +364,7 @@ public final class Words {
         return true;
     }
 
-    /** A mandatory number, called {@code expected}; cut as {@link #cutNumber}. */
+    /** Consumes a required number, capped at 2^63 - 1. Errors describe it as {@code expected}. */
     public long takeNumber(String expected) {
         if (!takeNumber()) {
             throw unexpected(expected);
@@ -380,7 +372,7 @@ public final class Words {
         return cutNumber();
     }
 
-    /** A mandatory number of at least 1, cut as {@link #cutNumber}. */
+    /** Consumes a required number of at least 1, capped at 2^63 - 1. */
     public long takePositiveNumber() {
         long taken = takeNumber("number");
         if (taken == 0) {
@@ -389,12 +381,12 @@ public final class Words {
         return taken;
     }
 
-    /** The mandatory time after an option, from or to which events are wanted, in milliseconds. */
+    /** Consumes the required bound of a time range after an option, in epoch milliseconds. */
     public long takeTime(String option) {
-        return Math.max(0, takeMillis(option)); // there is no event before
+        return Math.max(0, takeMillis(option)); // no event is older than the epoch
     }
 
-    /** The same for the time of an event, which has to be in the range of events. */
+    /** Consumes a required event timestamp in epoch milliseconds, and validates its range. */
     public long takeEventTime(String option) {
         long millis = takeMillis(option);
         if (!TimeText.isOfEvents(millis)) {
@@ -406,7 +398,7 @@ public final class Words {
         return millis;
     }
 
-    /** Takes a time. No text is made of a number, since each append may have one. */
+    /** Consumes a time. Allocates no string for a number, because every append may have one. */
     private long takeMillis(String option) {
         if (takeNumber()) {
             return cutNumber();
@@ -423,17 +415,17 @@ public final class Words {
         }
     }
 
-    /** The number that {@link #takeNumber()} found, of 64 unsigned bits. */
+    /** Returns the unsigned 64-bit number that {@link #takeNumber()} consumed. */
     public long number() {
         return number;
     }
 
-    /** The same number, cut to 2^63 - 1: no version or count goes beyond. */
+    /** Returns {@link #number} capped at 2^63 - 1, which no version or count exceeds. */
     public long cutNumber() {
         return number < 0 ? Long.MAX_VALUE : number;
     }
 
-    /** A mandatory partition, by key if it reads as a UUID or a tag, else by id. */
+    /** Consumes a required partition, given as a key (UUID or tag) or an id. */
     public PartitionSelector takePartition() {
         PartitionKey key = takeKey();
         if (key != null) {
@@ -447,7 +439,7 @@ public final class Words {
         throw unexpected("partition id or key");
     }
 
-    /** Whether the next word is text in UTF-8. */
+    /** Returns true if the next argument is valid UTF-8 text. */
     public boolean isUtf8() {
         return isText() && Utf8.isValid(request.bytes(position));
     }

@@ -1,10 +1,10 @@
 /**
- * The commands that clients can send, each in a file of its own. {@code commands.json} lists them.
+ * Command dispatch, argument parsing and transactions. The subpackages implement the commands that
+ * {@code commands.json} lists.
  *
- * <p>A {@link ServerCommand} turns the {@link Words} of a client into a {@link
- * io.sierra.server.connection.Request}. The {@link Client} hands that on to buckets and readers,
- * queues it in a {@link Transaction}, or lets it wait; it knows the four kinds of requests and no
- * single command.
+ * <p>Start with {@link Client}. It has a {@link ServerCommand} parse the arguments ({@link Words})
+ * into a {@link io.sierra.server.connection.Request}, which it then executes, defers, or queues in
+ * a {@link Transaction}. It knows the four kinds of request, but no individual command.
  */
 @NullMarked
 package io.sierra.server.commands;

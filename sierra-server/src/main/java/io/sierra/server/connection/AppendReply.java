@@ -7,24 +7,20 @@ import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
-/** Form in which a command answers its append, alone or in a transaction. */
+/** The reply format of a command that appends, used inside and outside transactions. */
 public interface AppendReply {
-    /** The form of EAPPEND and EMAPPEND. */
+    /** The reply format of EAPPEND and EMAPPEND. */
     AppendReply OF_EVENTS = EventReplies::answer;
 
-    /**
-     * Writes the reply to stored events.
-     *
-     * @param leader see {@link EventReplies#answer}
-     */
+    /** Writes the reply to a successful append. See {@link EventReplies#answer} for the leader. */
     void write(Command.Write command, Appended appended, int leader, RespWriter out);
 
-    /** The command's own text for a failure; null for the usual one. */
+    /** Returns a command-specific error text for the failure, or null to use the default. */
     default @Nullable String errorText(Failure failure) {
         return null;
     }
 
-    /** Whether a failure is answered with nil, which a transaction cannot do. */
+    /** Returns true if the failure gets a nil reply instead of an error, outside transactions. */
     default boolean isNil(Failure failure) {
         return false;
     }

@@ -25,12 +25,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * User and rights of a client. For a client that may do everything, only {@link #isLimited} is
- * checked; as long as there are no users, that is every client.
+ * The user and permissions of a client. For an unrestricted client, the only check is {@link
+ * #isLimited}. All clients are unrestricted until users are defined.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientAccess {
-    /** Flag of commands that need no login. */
+    /** The command flag that exempts a command from authentication. */
     private static final String NEEDS_NO_LOGIN = "no_auth";
 
     private static final String NO_LOGIN = "NOAUTH Authentication required.";
@@ -38,12 +38,12 @@ public final class ClientAccess {
             "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO"
                     + " <proto> AUTH <user> <pass> option can be used to authenticate the client"
                     + " and select the RESP protocol version at the same time";
-    private static final String NO_STREAM = "NOPERM No permissions to access a key";
+    private static final String NO_STREAM_PERMISSION = "NOPERM No permissions to access a key";
 
-    /** Error for a channel that the client may not listen to. */
+    /** The error for a channel that the client may not subscribe to. */
     public static final String NO_CHANNEL = "NOPERM No permissions to access a channel";
 
-    /** Names the three ways out in one sentence. */
+    /** The error in protected mode, which lists the three remedies. */
     private static final String PROTECTED =
             "DENIED this server has no password, so it accepts only local clients: set a password"
                 + " (access.password), listen only on loopback (--client-address 127.0.0.1:9090),"
@@ -52,18 +52,18 @@ public final class ClientAccess {
     private final Access access;
     private final boolean isTrusted;
 
-    /** Whether the users are known; they stay so. */
-    private boolean knowsUsers;
+    /** True once the users have been loaded. Never reverts to false. */
+    private boolean usersLoaded;
 
     private boolean hasLoggedIn;
 
-    /** Null until the client has logged in, if it has to. {@code CLIENT LIST} reads it too. */
+    /** Null until the client authenticates, if it must. Also read by {@code CLIENT LIST}. */
     @Published private volatile @Nullable Account account;
 
     ClientAccess(Access access, @Nullable SocketAddress client, @Nullable SocketAddress server) {
         this.access = access;
         this.isTrusted = access.trusts(client, server);
-        this.knowsUsers = access.areUsersKnown();
+        this.usersLoaded = access.areUsersKnown();
         begin();
     }
 
@@ -74,7 +74,7 @@ public final class ClientAccess {
         account = isTrusted && everybody.user().isOpen() ? everybody : null;
     }
 
-    /** Sets the client's user; returns whether it was another one before. */
+    /** Sets the client's user, and returns true if the user changed. */
     public boolean logIn(Account newAccount) {
         Account old = account;
         account = newAccount;
@@ -83,8 +83,9 @@ public final class ClientAccess {
     }
 
     /**
-     * Whether a login as this user counts for this client. As with Redis, only a server whose
-     * default user needs no password is protected: other users without one were made on purpose.
+     * Returns true unless protected mode forbids this client to log in as the user. As in Redis,
+     * protected mode applies only if the default user has no password: other users without a
+     * password were created deliberately.
      */
     public boolean accepts(Account wanted) {
         return isTrusted
@@ -92,24 +93,26 @@ public final class ClientAccess {
                 || !access.accounts().everybody().user().isOpen();
     }
 
-    /** Whether the client depends on the rights of one of these. Any thread. */
+    /** Returns true if the client is logged in as one of the accounts. Thread-safe. */
     boolean concerns(Set<Account> accounts) {
         Account known = account;
         return known != null && accounts.contains(known);
     }
 
-    /** The client's user; null if it has to log in. */
+    /** Returns the client's account, or null if the client must authenticate. */
     public @Nullable Account account() {
         return account;
     }
 
-    /** The user's name; before a login the default user's, who may do nothing then, as in Redis. */
+    /** Returns the user name. Before authentication this is the default user's, as in Redis. */
     public String userName() {
         Account known = account;
         return known == null ? User.DEFAULT : known.name();
     }
 
-    /** Whether there is something that the client may not do, or not yet. */
+    /**
+     * Returns true if the client is restricted or unauthenticated, or the users are still loading.
+     */
     public boolean isLimited() {
         if (!areUsersKnown()) {
             return true;
@@ -119,28 +122,28 @@ public final class ClientAccess {
     }
 
     private boolean areUsersKnown() {
-        if (!knowsUsers && access.areUsersKnown()) {
-            knowsUsers = true;
+        if (!usersLoaded && access.areUsersKnown()) {
+            usersLoaded = true;
             if (!hasLoggedIn) {
-                begin(); // the client may have to log in now
+                begin(); // the loaded users may require authentication
             }
         }
-        return knowsUsers;
+        return usersLoaded;
     }
 
-    /** The user if his rights are limited, else null. For readers of events. */
+    /** Returns the user if the user's permissions are restricted, or else null. */
     public @Nullable User limits() {
         Account known = account;
         return known == null ? null : known.limits();
     }
 
-    /** Whether the client may see every stream except that of the users. */
+    /** Returns true if the client may read every stream except {@code $users}. */
     public boolean seesEveryStream() {
         User limits = limits();
         return limits == null || limits.seesEveryStream();
     }
 
-    /** Whether the client may see these streams, of which there is at least one. */
+    /** Returns true if the list is not empty and the client may read all of its streams. */
     public boolean seesAll(List<byte[]> streams) {
         User limits = limits();
         return !streams.isEmpty()
@@ -150,7 +153,7 @@ public final class ClientAccess {
                                         && (limits == null || limits.sees(StreamId.ofUtf8(id))));
     }
 
-    /** Whether the right to run a command depends on users that are not known yet. */
+    /** Returns true if the command cannot be authorized until the users have been loaded. */
     public boolean mustWait(CommandSpec command, Arguments request) {
         String name = nameOf(command, request);
         return !areUsersKnown()
@@ -159,7 +162,7 @@ public final class ClientAccess {
                 && !access.isHarmless(name);
     }
 
-    /** Whether the client has to log in before anything else. */
+    /** Returns true if the client must authenticate first. */
     public boolean needsLogin() {
         if (account == null) {
             begin(); // the default user's password may have been removed
@@ -167,7 +170,7 @@ public final class ClientAccess {
         return account == null;
     }
 
-    /** Why the client may not run a command, as text of an error; null if it may. */
+    /** Returns the error text if the client may not run the command, or else null. */
     public @Nullable String refusal(CommandSpec command, Arguments request) {
         if (command.flags().contains(NEEDS_NO_LOGIN)) {
             return null;
@@ -183,18 +186,18 @@ public final class ClientAccess {
                         .formatted(known.name(), name);
     }
 
-    /** The same as {@link #noLogin} for HELLO, which is a way to log in. */
+    /** Returns the variant of {@link #noLogin} for HELLO, which can itself authenticate. */
     public String noLoginWithHello() {
         String text = noLogin();
         return text.equals(NO_LOGIN) ? NO_LOGIN_WITH_HELLO : text;
     }
 
-    /** Why a client that has not logged in is not served. */
+    /** Returns the error text for an unauthenticated client. */
     public String noLogin() {
         return access.accounts().everybody().user().isOpen() ? PROTECTED : NO_LOGIN;
     }
 
-    /** The name to check; null if there is no such subcommand, which any client may learn. */
+    /** Returns the command's ACL name, or null for an unknown subcommand (needs no permission). */
     private static @Nullable String nameOf(CommandSpec command, Arguments request) {
         CommandSpec subcommand = command.subcommandOf(request);
         if (subcommand != null) {
@@ -204,18 +207,18 @@ public final class ClientAccess {
         return needsSubcommand ? null : command.name();
     }
 
-    /** Why events may not be appended, as text of an error; null if they may. */
+    /** Returns the error text if the client may not append these events, or else null. */
     public @Nullable String refusal(Command.Write write) {
         User limits = limits();
         if (limits != null) {
             for (NewEvent event : write.events()) {
                 if (!limits.mayAppendTo(event.streamId())) {
-                    return NO_STREAM;
+                    return NO_STREAM_PERMISSION;
                 }
             }
             for (StreamCheck check : write.checks()) {
                 if (!limits.sees(check.streamId())) {
-                    return NO_STREAM;
+                    return NO_STREAM_PERMISSION;
                 }
             }
         }
@@ -238,19 +241,21 @@ public final class ClientAccess {
         return null;
     }
 
-    /** The poll to carry out instead, for which hidden streams do not exist. */
+    /** Rewrites a poll so that streams hidden from the user appear not to exist. */
     public Poll seen(Poll command) {
         User limits = limits();
         return limits == null ? command : access.hidden().seenBy(limits, command);
     }
 
-    /** The same for a subscription; the given one if there is nothing to hide. */
+    /**
+     * Rewrites a subscription to hide forbidden streams. Returns the argument if none are hidden.
+     */
     public Subscribe seen(Subscribe command) {
         User limits = limits();
         return limits == null ? command : access.hidden().seenBy(limits, command);
     }
 
-    /** A filter for those events of the given one that the client may see. */
+    /** Restricts a filter to the events that the client may read. */
     public EventFilter seen(EventFilter filter) {
         Account known = account;
         if (known == null || known.limits() == null) {
@@ -262,22 +267,22 @@ public final class ClientAccess {
                 : event -> filter.matches(event) && visible.matches(event);
     }
 
-    /** Whether the client may subscribe to all channels, or patterns of them, in a request. */
+    /** Returns true if the client may subscribe to all channels or patterns in the request. */
     public boolean mayHear(boolean arePatterns, Arguments request) {
         User limits = limits();
         for (int i = 1; i < request.count() && limits != null; i++) {
-            boolean may =
+            boolean isAllowed =
                     arePatterns
                             ? limits.mayHearAll(request.text(i))
                             : limits.mayHear(request.bytes(i));
-            if (!may) {
+            if (!isAllowed) {
                 return false;
             }
         }
         return true;
     }
 
-    /** The text of an append's error; a hidden stream is not named in it. */
+    /** Returns the error text for a failed append, without revealing a hidden stream's name. */
     String textOf(Failure failure, PartitionKey key) {
         User limits = limits();
         return limits != null

@@ -33,24 +33,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connection of one client. Takes requests as they come, has many of them under way at once, and
- * answers in the order of the requests.
+ * The Netty handler of one client connection. Executes pipelined requests concurrently, and sends
+ * the replies in request order.
  *
- * <p>It takes no more while too much is under way or unsent, so the memory for a client is bounded:
- * further bytes stay in the socket at first, then in the client.
+ * <p>Stops reading from the socket while too many requests are in flight or too much output is
+ * unsent. This back-pressure bounds the memory per client.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
-    /** PINGs answered before a look at the output. */
+    /** Maximum number of PINGs answered before the output limits are checked again. */
     private static final int PING_BATCH = 1024;
 
     /**
-     * Bytes after a request that are read while it waits, and one more piece. Only a socket that is
-     * read reports that the client has gone.
+     * How much input is still read (plus at most one buffer) while a request is blocked. Reading
+     * must continue, because it is the only way to detect a disconnect.
      */
-    private static final int READ_BEHIND_WAIT_BYTES = 16 << 10;
+    private static final int BLOCKED_READ_AHEAD_BYTES = 16 << 10;
 
     private final FrontEnd frontEnd;
     private final Channel channel;
@@ -58,41 +58,40 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private final LoopMetrics metrics;
     private final Session session;
     private final ClientAccess access;
-    private final RequestInput input;
+    private final RequestReader input;
     private final ReplyQueue replies;
-    private final ReadOrder order;
+    private final ReadSequencer sequencer;
     private final ReadDispatcher reads;
-    private final InFlight inFlight;
+    private final InFlightLimiter inFlight;
     private final RequestHandler handler;
-    private final MemoryBudget.Share memory;
-    private final UnsentOutput unsent;
+    private final MemoryBudget.ConnectionUsage memory;
+    private final OutputBufferMonitor unsent;
     private final PushFlow pushFlow;
 
-    /** Start of the command that is being carried out. */
+    /** The {@link System#nanoTime} at which the current command started. */
     private long startNanos;
 
-    private final SlowCommands slowCommands;
+    private final SlowLogRecorder slowLogRecorder;
 
-    /** Whether further requests wait for those under way. */
+    /** True while back-pressure suspends request processing. */
     private boolean stalled;
 
-    /** Whether no further request is taken; the connection closes after the last reply. */
+    /** True if no more requests are accepted, and the connection closes after the last reply. */
     private boolean closing;
 
-    /** Whether the server stops. */
     private boolean shuttingDown;
 
-    /** Whether the client sends no more; the connection closes when all is answered. */
+    /** True if the client has shut down its output. The connection closes after the last reply. */
     private boolean inputEnded;
 
-    /** Whether the client has closed or only sends no more: TCP does not tell which. */
+    /** True if the client has closed or half-closed the socket; TCP cannot distinguish the two. */
     @Published private volatile boolean hasClientLeft;
 
     private boolean closed;
-    private boolean takingIn;
+    private boolean processingInput;
     private boolean touched;
     private boolean errorReplied;
-    private boolean hasStored;
+    private boolean isTransactionCommitted;
 
     ClientConnection(
             FrontEnd frontEnd, Channel channel, CompletionQueue completions, LoopMetrics metrics) {
@@ -107,66 +106,61 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         this.access =
                 new ClientAccess(
                         frontEnd.access(), channel.remoteAddress(), channel.localAddress());
-        this.memory = frontEnd.memory().newShare();
-        this.input = new RequestInput(channel.alloc(), options.respLimits(), memory);
+        this.memory = frontEnd.memory().newConnectionUsage();
+        this.input = new RequestReader(channel.alloc(), options.respLimits(), memory);
         this.pushFlow = new PushFlow(frontEnd.memory());
         this.replies = new ReplyQueue(channel, pushFlow, this::releaseReplies);
-        this.order = new ReadOrder(frontEnd.node().reader()::watermark);
-        this.reads = new ReadDispatcher(options, frontEnd.readers(), order, channel);
-        this.inFlight = new InFlight(options);
-        this.unsent = new UnsentOutput(channel, options, this::account);
-        this.slowCommands =
-                new SlowCommands(
+        this.sequencer = new ReadSequencer(frontEnd.node().reader()::watermark);
+        this.reads = new ReadDispatcher(options, frontEnd.readers(), sequencer, channel);
+        this.inFlight = new InFlightLimiter(options);
+        this.unsent = new OutputBufferMonitor(channel, options, this::updateMemoryUsage);
+        this.slowLogRecorder =
+                new SlowLogRecorder(
                         frontEnd.slowLog(), session, () -> textOf(channel.remoteAddress()));
         this.handler = frontEnd.commands().handlerOf(this, frontEnd);
     }
 
-    /** The client's session. */
     public Session session() {
         return session;
     }
 
-    /** The client's user and rights. */
+    /** Returns the client's user and permissions. */
     public ClientAccess access() {
         return access;
     }
 
-    /** The requests of the client. */
     RequestHandler handler() {
         return handler;
     }
 
-    /** Takes results of other threads. */
+    /** Returns the queue through which other threads pass results to the event loop. */
     public CompletionQueue completions() {
         return completions;
     }
 
-    /** The thread of this connection. */
     public EventLoop eventLoop() {
         return channel.eventLoop();
     }
 
-    /** Makes the buffers for what is sent. */
     public ByteBufAllocator allocator() {
         return channel.alloc();
     }
 
-    /** Flow control for the pushes. */
     public PushFlow pushFlow() {
         return pushFlow;
     }
 
-    /** Memory that the last request took when it was complete. */
+    /** Returns the memory used by the most recently decoded request. */
     public long requestBytes() {
         return input.takenBytes();
     }
 
     /**
-     * Takes memory for the objects that a command makes of its arguments.
+     * Reserves memory for the objects that a command creates from its arguments.
      *
-     * @param moreBytes memory besides that of the arguments
-     * @param neededBytes memory in all
-     * @return why there is not enough, or null
+     * @param moreBytes the memory needed in addition to the arguments
+     * @param neededBytes the total memory needed, for the error message
+     * @return a failure if the memory budget is exhausted, or else null
      */
     public @Nullable Failure takeMemory(long moreBytes, long neededBytes) {
         return moreBytes <= MemoryBudget.ALWAYS_ALLOWED_BYTES || memory.tryTake(moreBytes)
@@ -174,67 +168,66 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
                 : new Failure.MemoryFull(neededBytes, memory.limitBytes());
     }
 
-    /** Address of the client; null if it is gone. */
+    /** Returns the client's address, or null after a disconnect. */
     public @Nullable SocketAddress remoteAddress() {
         return channel.remoteAddress();
     }
 
-    /** Address that the client has connected to; null if it is gone. */
+    /** Returns the server address that the client connected to, or null after a disconnect. */
     public @Nullable SocketAddress localAddress() {
         return channel.localAddress();
     }
 
-    /** An address with its port; empty if the connection is gone. */
+    /** Formats an address as {@code host:port}, or as an empty string if it is null. */
     public static String textOf(@Nullable SocketAddress address) {
         return address instanceof InetSocketAddress inet
                 ? inet.getAddress().getHostAddress() + ":" + inet.getPort()
                 : "";
     }
 
-    /** Start of the current command, of {@link System#nanoTime}. */
     long startNanos() {
         return startNanos;
     }
 
-    /** The current command, as far as it is shown if it turns out to be slow. */
+    /** Returns the part of the current request that the slow log would show. */
     @Nullable Arguments request() {
-        return slowCommands.current();
+        return slowLogRecorder.current();
     }
 
-    /** Writer for the reply to the current command, if that is ready. */
+    /** Returns the writer for a synchronous reply to the current command. */
     public RespWriter reply() {
         return reply(session.version());
     }
 
-    /** The same in the protocol that was spoken when the command came. */
+    /** Returns the reply writer for the protocol version in effect when the command arrived. */
     public RespWriter reply(RespVersion version) {
         return replies.immediate(version);
     }
 
-    /** Bytes answered so far; see {@link ReplyQueue#madeBytes}. */
+    /** Returns a running count of reply bytes; see {@link ReplyQueue#encodedBytes}. */
     public long answeredBytes() {
-        return replies.madeBytes();
+        return replies.encodedBytes();
     }
 
-    /** Answers with an error; {@code text} starts with a code. */
+    /** Sends an error reply. {@code text} starts with the error code. */
     public void replyError(String text) {
         errorReplied = true;
-        String told = hasStored ? ErrorReplies.besideStored(text) : text;
-        frontEnd.metrics().onError(told);
-        reply().error(told);
+        String replyText = isTransactionCommitted ? ErrorReplies.besideStored(text) : text;
+        frontEnd.metrics().onError(replyText);
+        reply().error(replyText);
     }
 
-    /** Whether the current command is in a transaction whose events are stored. */
-    boolean hasStored() {
-        return hasStored;
+    /** Returns true if the current command is part of a transaction whose events are committed. */
+    boolean isTransactionCommitted() {
+        return isTransactionCommitted;
     }
 
-    /** Takes no further request, and closes when all is answered. */
+    /** Stops accepting requests, and closes the connection after the last reply. */
     public void closeAfterReplies() {
         closing = true;
     }
 
-    /** Hands an append to its bucket; returns why it is not taken, or null. */
+    /** Submits an append to its bucket. Returns a failure if it is rejected, or else null. */
     public @Nullable Failure append(PendingAppend append) {
         Failure refusal = takeMemory(append.moreBytes(), append.lengthBytes());
         if (refusal == null) {
@@ -243,7 +236,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
         if (refusal == null) {
             inFlight.add(append.lengthBytes());
-            order.onAppend(append);
+            sequencer.onAppend(append);
             replies.add(append);
         }
         return refusal;
@@ -254,7 +247,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return frontEnd.node().leaderElsewhere(partitionId);
     }
 
-    /** Has appends of all clients that this thread serves now go to other nodes together. */
+    /** Batches the appends that this event loop iteration forwards to other nodes. */
     private void sendInOneRound() {
         if (channel.eventLoop() instanceof SingleThreadEventLoop loop && SendRound.begin()) {
             loop.executeAfterEventLoopIteration(SendRound::end);
@@ -262,22 +255,23 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Takes a read, which a reader answers after the earlier appends.
+     * Submits a read, which runs after the connection's earlier appends.
      *
-     * @param hidden events that it does not see, nor any after them; null: none
-     * @return why it is not taken, or null
+     * @param hidden an append whose events, and all later events, the read must not see; may be
+     *     null
+     * @return a failure if the read is rejected, or else null
      */
     public @Nullable Failure read(KnownCommand command, Read request, @Nullable Appended hidden) {
         Node node = frontEnd.node();
         int partitionId = request.partitionIn(node);
-        boolean isOfOne = partitionId != Read.ANY_PARTITION;
-        Failure failure = isOfOne ? node.failureOf(partitionId) : null;
+        boolean isSinglePartition = partitionId != Read.ANY_PARTITION;
+        Failure failure = isSinglePartition ? node.failureOf(partitionId) : null;
         if (failure != null) {
             return failure;
         }
         PendingRead read = new PendingRead(this, command, request, partitionId);
         if (request.isOfOneInstant()) {
-            read.fixEnds(
+            read.setWatermarks(
                     IntStream.range(0, node.partitioning().partitionCount())
                             .mapToLong(id -> visibleEnd(id, hidden))
                             .toArray());
@@ -289,12 +283,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
         inFlight.add(0);
         replies.add(read);
-        reads.onRead(read, isOfOne ? visibleEnd(partitionId, hidden) : 0);
+        reads.onRead(read, isSinglePartition ? visibleEnd(partitionId, hidden) : 0);
         if (asksLeader) {
             node.readIndex(
                     partitionId,
                     (end, unknown) -> {
-                        completions.completed(new FoundEnd(read, end, unknown));
+                        completions.completed(new ReadIndexCompletion(read, end, unknown));
                         completions.flush();
                     });
         }
@@ -307,7 +301,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
                 : frontEnd.node().reader().watermark(partitionId);
     }
 
-    /** Takes a reply that is still to come. */
+    /** Reserves a position in the reply order for a reply that is not ready yet. */
     public void add(EncodedReply reply) {
         if (reply.mayBeOvertaken()) {
             replies.addOvertakable(reply);
@@ -316,27 +310,29 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Whether the client has said that it sends no more. */
+    /** Returns true if the client has shut down its side of the connection. */
     public boolean inputEnded() {
         return inputEnded;
     }
 
-    /** Whether an append is under way. */
+    /** Returns true if an append is in flight. */
     public boolean hasAppends() {
-        return order.hasAppends();
+        return sequencer.hasAppends();
     }
 
-    /** Whether a read is under way. */
+    /** Returns true if a read is in flight. */
     public boolean hasReads() {
         return reads.hasReads();
     }
 
-    /** Whether all appends have to wait for a read before them. */
+    /** Returns true if appends must wait for an in-flight read that has no watermark. */
     public boolean hasUnboundedReads() {
         return reads.hasUnboundedReads();
     }
 
-    /** Whether an append with a given event id has to wait for an EGET before it. */
+    /**
+     * Returns true if an EGET is in flight, which appends with explicit event ids must wait for.
+     */
     public boolean hasEventReads() {
         return reads.hasEventReads();
     }
@@ -348,13 +344,13 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             failed = true;
             frontEnd.metrics().onError(append.errorText(failure));
         }
-        // Further work of a transaction begins now.
+        // The remaining commands of a transaction are timed from here.
         startNanos = record(append.knownCommand(), append.startNanos(), failed, append.request());
-        order.onAppendDone();
+        sequencer.onAppendDone();
     }
 
     void onReadReleased() {
-        order.onReleased();
+        sequencer.onReleased();
     }
 
     void onReadDone(PendingRead read) {
@@ -364,7 +360,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         onEncoded(read);
     }
 
-    /** Notes that the result of a reply is in. */
+    /** Called when another thread has finished encoding a reply. */
     public void onEncoded(EncodedReply reply) {
         Frames encoded = reply.reply();
         String error = reply.error();
@@ -379,11 +375,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /**
-     * Sends pushes and takes them over.
-     *
-     * @param events number of events in them
-     */
+    /** Sends pushes that contain {@code events} events, and takes ownership of their buffer. */
     public void push(PushBlock pushes, int events) {
         if (closed || closing) {
             pushes.discard();
@@ -393,20 +385,20 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Whether this is the first result of a batch that concerns this connection. */
+    /** Returns true on the first call for this connection in a batch of completions. */
     boolean markTouched() {
         boolean first = !touched;
         touched = true;
         return first;
     }
 
-    /** Goes on after all results of a batch are in. */
+    /** Resumes processing after a batch of completions. */
     void afterCompletions() {
         touched = false;
         releaseReplies();
     }
 
-    /** Goes on after something came or went that replies may have waited for. */
+    /** Writes the replies that are no longer blocked, and resumes processing. */
     private void releaseReplies() {
         if (!closed) {
             replies.release();
@@ -414,23 +406,23 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Ends the connection because something about it has failed. Called by any thread. */
+    /** Closes the connection because of an error. May be called from any thread. */
     public void closeSoon(Throwable cause) {
         channel.pipeline().fireExceptionCaught(cause);
     }
 
-    /** Ends the connection at once, without the replies that it still waits for. Any thread. */
-    @SuppressWarnings("FutureReturnValueIgnored") // nobody is left who would want to know
+    /** Closes the connection without sending pending replies. May be called from any thread. */
+    @SuppressWarnings("FutureReturnValueIgnored") // a failure to close needs no handling
     public void kill() {
         channel.close();
     }
 
-    /** Whether long reads should end. Any thread. */
+    /** Returns true if long-running reads should be cancelled. Thread-safe. */
     boolean hasClientLeft() {
         return hasClientLeft;
     }
 
-    /** Answers what has been taken in and closes. Called by any thread. */
+    /** Finishes the accepted requests and then closes. May be called from any thread. */
     void shutDownSoon() {
         channel.eventLoop().execute(this::shutDown);
     }
@@ -443,7 +435,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Waits for work on another thread: the refusal would say that nothing was done. */
+    /**
+     * Waits for asynchronous work first, because the shutdown error claims that nothing was done.
+     */
     private void endIfShuttingDown() {
         if (shuttingDown && !handler.isWorking()) {
             closing = true;
@@ -466,7 +460,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             bytes.release();
         } else {
             input.add(bytes);
-            takeIn();
+            processInput();
         }
     }
 
@@ -477,12 +471,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-        if (channel.isWritable() && !takingIn && !closed) {
+        if (channel.isWritable() && !processingInput && !closed) {
             resume();
         }
     }
 
-    /** Notes that the client sends no more; it may still read, as {@code printf … | nc} does. */
+    /** Handles a half-close. The client may still read replies, as {@code printf … | nc} does. */
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
@@ -506,7 +500,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // nobody is left who would want to know
+    @SuppressWarnings("FutureReturnValueIgnored") // a failure to close needs no handling
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof IOException) {
             LOG.debug("connection {} was lost", session.id(), cause);
@@ -516,17 +510,17 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         ctx.close();
     }
 
-    /** Resumes all that can go on, and sends replies that are ready. */
+    /** Dispatches reads, processes buffered requests, and flushes the replies that are ready. */
     private void resume() {
         dispatchReads();
         if (stalled && mayResume()) {
             stalled = false;
         }
-        takeIn();
+        processInput();
         send();
     }
 
-    /** Dispatches reads; returns whether one was answered, which others may have waited for. */
+    /** Dispatches reads. Returns true if a read completed inline, which may unblock requests. */
     private boolean dispatchReads() {
         boolean answered = reads.dispatch();
         if (answered) {
@@ -535,49 +529,48 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return answered;
     }
 
-    private void takeIn() {
-        if (takingIn) {
+    private void processInput() {
+        if (processingInput) {
             return;
         }
-        takingIn = true;
+        processingInput = true;
         startNanos = System.nanoTime();
         try {
             do {
-                takeRequests();
+                processRequests();
             } while (dispatchReads());
         } finally {
-            takingIn = false;
+            processingInput = false;
         }
         input.trim();
         if (!inputEnded && channel.isOpen()) {
-            // After its end the input is no longer watched, and asking for more fails.
-            channel.config().setAutoRead(!stalled && !hasEnoughBehindWait());
+            // After end of input the socket is no longer polled, and enabling reads would fail.
+            channel.config().setAutoRead(!stalled && !isBlockedReadAheadFull());
         }
     }
 
-    private void takeRequests() {
+    private void processRequests() {
         try {
             boolean more = true;
-            while (more && canTakeIn()) {
-                more = takeRequest();
+            while (more && canProcessInput()) {
+                more = processRequest();
             }
         } catch (ProtocolException e) {
             onProtocolError(e);
         }
     }
 
-    /** Whether enough has been read after a command that nothing may overtake. */
-    private boolean hasEnoughBehindWait() {
-        return handler.isWaiting() && input.lengthBytes() >= READ_BEHIND_WAIT_BYTES;
+    private boolean isBlockedReadAheadFull() {
+        return handler.isWaiting() && input.lengthBytes() >= BLOCKED_READ_AHEAD_BYTES;
     }
 
-    /** Carries the next request out; returns false if it is not there yet. */
-    private boolean takeRequest() throws ProtocolException {
+    /** Processes the next request. Returns false if no request can be processed yet. */
+    private boolean processRequest() throws ProtocolException {
         if (handler.isWaiting()) {
-            boolean went = handler.retry();
+            boolean progressed = handler.retry();
             endIfShuttingDown();
             endRequest();
-            return went;
+            return progressed;
         }
         if (handler.answersPings() && !access.isLimited() && takePings()) {
             return true;
@@ -587,16 +580,16 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             return false;
         }
         errorReplied = false;
-        slowCommands.begin(request);
+        slowLogRecorder.begin(request);
         handler.handle(request);
         endRequest();
         return true;
     }
 
-    /** Forgets the request unless it waits; pending replies keep what they need of it. */
+    /** Releases the request unless it is deferred. Pending replies keep their own reference. */
     private void endRequest() {
         if (!handler.keepsRequest()) {
-            slowCommands.end();
+            slowLogRecorder.end();
         }
     }
 
@@ -610,38 +603,37 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
         long end = System.nanoTime();
         metrics.onFinished(frontEnd.commands().ping().index(), count, (end - startNanos) / count);
-        slowCommands.onPings((end - startNanos) / count);
+        slowLogRecorder.onPings((end - startNanos) / count);
         startNanos = end;
         return true;
     }
 
-    /** Records a command that was answered at once. */
+    /** Records the metrics of a command that has been answered. */
     public void onAnswered(KnownCommand command) {
-        startNanos = record(command, startNanos, errorReplied, slowCommands.current());
+        startNanos = record(command, startNanos, errorReplied, slowLogRecorder.current());
         errorReplied = false;
     }
 
     /**
-     * Begins the next command of a transaction.
+     * Called before each command that EXEC runs, and with a null request after the last command.
      *
-     * @param request null: there is none
-     * @param afterStoring whether events of the transaction are stored
+     * @param afterStoring true if the transaction's events are committed
      */
     public void onQueuedCommand(@Nullable Arguments request, boolean afterStoring) {
-        hasStored = afterStoring;
+        isTransactionCommitted = afterStoring;
         if (request == null) {
-            slowCommands.end();
+            slowLogRecorder.end();
         } else {
-            slowCommands.begin(request);
+            slowLogRecorder.begin(request);
         }
     }
 
-    /** Records an append of a transaction; if it was slow, so was the EXEC. */
+    /** Records the metrics of an append in a transaction. The slow log shows only the EXEC. */
     public void onAppended(KnownCommand command, long sinceNanos) {
         record(command, sinceNanos, /* failed= */ false, /* request= */ null);
     }
 
-    /** Counts a command that was refused for its form, or is unknown. */
+    /** Counts a command that was rejected before execution, or is unknown (null). */
     public void onRejected(@Nullable KnownCommand command) {
         if (command == null) {
             metrics.onUnknownCommand();
@@ -654,13 +646,13 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             KnownCommand command, long sinceNanos, boolean failed, @Nullable Arguments request) {
         long end = System.nanoTime();
         metrics.onFinished(command.index(), end - sinceNanos, failed);
-        slowCommands.onFinished(command, end - sinceNanos, request);
+        slowLogRecorder.onFinished(command, end - sinceNanos, request);
         return end;
     }
 
-    private boolean canTakeIn() {
+    private boolean canProcessInput() {
         if (closing) {
-            // Requests are dropped now, but the pings of a WebSocket are still answered.
+            // Requests are now discarded, but WebSocket pings still produce output.
             stalled = !channel.isWritable();
             return false;
         }
@@ -678,33 +670,37 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return !stalled;
     }
 
-    /** Whether there is much room: each resumption costs a round through the event loop. */
+    /**
+     * Returns true once usage is below the low-water marks. Each resume costs an event loop turn.
+     */
     private boolean mayResume() {
         return inFlight.isHalfEmpty()
                 && channel.isWritable()
                 && replies.blockedBytes() <= frontEnd.options().outputLowBytes();
     }
 
-    /** Tells the budget what this connection holds now, and ends it if that is too much. */
-    private void account() {
+    /**
+     * Reports this connection's memory use to the budget, and closes it if the budget is exceeded.
+     */
+    private void updateMemoryUsage() {
         if (closed) {
             return;
         }
-        // Pushes are bounded by their flow, and no reason to end a connection. Neither is lasting
-        // memory: no more of it is taken when memory is used up.
+        // Pushes have their own flow control, and subscriptions are rejected when memory is
+        // exhausted, so neither is a reason to close the connection.
         long pushed = pushFlow.unsentBytes();
         long unread = Math.max(0, unsent.lengthBytes() + replies.blockedBytes() - pushed);
         long unfinished = input.heldBytes() + (handler.keepsRequest() ? requestBytes() : 0);
-        long others = inFlight.bytes() + pushed + handler.heldBytes();
-        if (memory.hold(unread + unfinished, others) && !closing) {
+        long otherBytes = inFlight.bytes() + pushed + handler.heldBytes();
+        if (memory.hold(unread + unfinished, otherBytes) && !closing) {
             onMemoryExceeded(unread > unfinished);
         } else {
             unsent.watch();
         }
     }
 
-    /** Ends the connection. Only a client that reads its replies can be told why. */
-    @SuppressWarnings("FutureReturnValueIgnored") // nobody is left who would want to know
+    /** Closes the connection, with an error reply only if the client is reading its replies. */
+    @SuppressWarnings("FutureReturnValueIgnored") // a failure to close needs no handling
     private void onMemoryExceeded(boolean becauseOfReplies) {
         LOG.debug(
                 "closing connection {}: client buffers have reached limits.memory_bytes",
@@ -731,7 +727,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private void send() {
         replies.flush();
         metrics.onOutput(replies.takeOutputBytes());
-        account();
+        updateMemoryUsage();
         boolean finished = closing || (inputEnded && !stalled);
         if (finished && !closed && replies.isEmpty() && !handler.keepsRequest()) {
             channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);

@@ -30,30 +30,30 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Listens to clients and serves them from a node until it is closed. */
+/** Accepts client connections and serves them from a node. */
 public final class ClientListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClientListener.class);
     private static final ByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
 
-    /** Queue of new connections; the kernel cuts it to its own limit. */
+    /** The listen backlog. The kernel caps it at its own limit. */
     private static final int BACKLOG = 4096;
 
     private static final int SMALLEST_READ_BYTES = 256;
     private static final int FIRST_READ_BYTES = 4096;
     private static final int LARGEST_READ_BYTES = 64 << 10;
-    private static final int FAREWELL_SECONDS = 5;
+    private static final int SHUTDOWN_TIMEOUT_SECONDS = 5;
 
     private final EventLoopGroup eventLoops;
     private final FrontEnd frontEnd;
     private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final ConnectionAcceptor acceptor;
-    private final Map<ChannelOption<?>, Object> ofConnections;
-    private final Channel listening;
+    private final Map<ChannelOption<?>, Object> connectionOptions;
+    private final Channel serverChannel;
     private final @Nullable TlsEntrance tls;
-    private final @Nullable Channel listeningToTls;
-    private final ScheduledFuture<?> seconds;
+    private final @Nullable Channel tlsChannel;
+    private final ScheduledFuture<?> secondTimer;
 
-    /** The server that a deprecated {@code start} method created; closed with this listener. */
+    /** Closes the server that a deprecated {@code start} method created for this listener. */
     private @Nullable Runnable closeOwnedServer;
 
     private ClientListener(FrontEnd frontEnd, @Nullable TlsEntrance tls) throws IOException {
@@ -63,7 +63,7 @@ public final class ClientListener implements AutoCloseable {
         Access access = frontEnd.access();
         IoModel ioModel = IoModel.best();
         warnOfMissingEpoll();
-        access.accounts().onChange(new ChangedRights(frontEnd));
+        access.accounts().onChange(new PermissionChangeListener(frontEnd));
         eventLoops =
                 new MultiThreadIoEventLoopGroup(
                         options.eventLoops(),
@@ -71,24 +71,22 @@ public final class ClientListener implements AutoCloseable {
                         ioModel.handlers());
         ServerBootstrap bootstrap = bootstrap(ioModel, options);
         acceptor = new ConnectionAcceptor(frontEnd, clients, eventLoops);
-        ofConnections = bootstrap.config().childOptions();
+        connectionOptions = bootstrap.config().childOptions();
         if (tls == null) {
-            listening = bind(bootstrap, acceptor, options.clientAddress());
-            listeningToTls = null;
+            serverChannel = bind(bootstrap, acceptor, options.clientAddress());
+            tlsChannel = null;
         } else {
             ConnectionAcceptor encrypted = acceptor.with(tls.context());
-            listeningToTls = bind(bootstrap, encrypted, tls.address());
-            listening =
-                    tls.isOnly()
-                            ? listeningToTls
-                            : bind(bootstrap, acceptor, options.clientAddress());
+            tlsChannel = bind(bootstrap, encrypted, tls.address());
+            serverChannel =
+                    tls.isOnly() ? tlsChannel : bind(bootstrap, acceptor, options.clientAddress());
             tls.context().followFiles();
         }
         access.warnOfOpenDoor(localAddress().getAddress());
-        if (listeningToTls != null && listeningToTls != listening) {
-            access.warnOfOpenDoor(((InetSocketAddress) listeningToTls.localAddress()).getAddress());
+        if (tlsChannel != null && tlsChannel != serverChannel) {
+            access.warnOfOpenDoor(((InetSocketAddress) tlsChannel.localAddress()).getAddress());
         }
-        seconds =
+        secondTimer =
                 eventLoops
                         .next()
                         .scheduleAtFixedRate(
@@ -101,21 +99,18 @@ public final class ClientListener implements AutoCloseable {
                                 TimeUnit.SECONDS);
     }
 
-    /**
-     * Does the part of a start that needs no settings: loads Netty and the native transport. For a
-     * thread beside the one that starts the server.
-     */
+    /** Preloads Netty and its native transport. Meant to run in parallel with startup. */
     public static void prepare() {
         IoModel.best();
         ALLOCATOR.ioBuffer(FIRST_READ_BYTES).release();
     }
 
     /**
-     * Starts to listen to clients.
+     * Starts listening for clients.
      *
-     * @param commands carries out their requests
-     * @param tls entrance by TLS, beside the plain one or alone; null: no TLS
-     * @throws IOException if the address cannot be bound; its message says which and why
+     * @param commands creates the request handler of each connection
+     * @param tls the TLS endpoint, or null to disable TLS
+     * @throws IOException if an address cannot be bound
      */
     public static ClientListener start(
             Node node,
@@ -129,18 +124,17 @@ public final class ClientListener implements AutoCloseable {
                 FrontEnd.of(node, options, access, metrics, commands, ALLOCATOR), tls);
     }
 
-    /** The address where it listens; never with port 0. */
+    /** Returns the bound address, whose port is never 0. */
     public InetSocketAddress localAddress() {
-        return (InetSocketAddress) listening.localAddress();
+        return (InetSocketAddress) serverChannel.localAddress();
     }
 
-    /** The address for TLS; null if clients cannot connect by it. */
+    /** Returns the address for TLS clients, or null if TLS is disabled. */
     public @Nullable InetSocketAddress tlsAddress() {
-        Channel channel = listeningToTls;
+        Channel channel = tlsChannel;
         return channel == null ? null : (InetSocketAddress) channel.localAddress();
     }
 
-    /** The current status. */
     public FrontEndStatus status() {
         return new FrontEndStatus(
                 frontEnd.metrics(),
@@ -153,7 +147,7 @@ public final class ClientListener implements AutoCloseable {
 
     /**
      * Accepts no more connections and commands, answers pending commands for at most {@value
-     * #FAREWELL_SECONDS} seconds, and closes the connections. The node stays open.
+     * #SHUTDOWN_TIMEOUT_SECONDS} seconds, and closes the connections. The node stays open.
      */
     @Override
     public void close() {
@@ -163,29 +157,29 @@ public final class ClientListener implements AutoCloseable {
             closeServer.run(); // calls this method again
             return;
         }
-        listening.close().awaitUninterruptibly();
-        if (tls != null && listeningToTls != null) {
-            listeningToTls.close().awaitUninterruptibly();
+        serverChannel.close().awaitUninterruptibly();
+        if (tls != null && tlsChannel != null) {
+            tlsChannel.close().awaitUninterruptibly();
             tls.context().close();
         }
         for (ClientConnection connection : frontEnd.connections().values()) {
             connection.shutDownSoon();
         }
-        if (!clients.newCloseFuture().awaitUninterruptibly(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
+        if (!clients.newCloseFuture()
+                .awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             LOG.warn(
                     "shutdown timed out: closing {} connections with unanswered commands",
                     clients.size());
         }
         clients.close().awaitUninterruptibly();
-        seconds.cancel(false);
+        secondTimer.cancel(false);
         stopThreads();
     }
 
     /**
-     * Serves a client that has connected elsewhere. Called by the event loop of the connection,
-     * which gives it up.
+     * Adopts a connection that another listener accepted. Call this on the connection's event loop.
      *
-     * @param codec between its bytes and those of the clients' protocol
+     * @param codec the handlers that translate between the connection's protocol and RESP
      */
     public void takeOver(Channel connection, List<ChannelHandler> codec) {
         connection
@@ -203,7 +197,7 @@ public final class ClientListener implements AutoCloseable {
     }
 
     private void serve(Channel connection, List<ChannelHandler> codec) {
-        connection.config().setOptions(ofConnections);
+        connection.config().setOptions(connectionOptions);
         connection.pipeline().addLast(codec.toArray(ChannelHandler[]::new));
         acceptor.takeOver(
                 connection, tls == null ? null : tls.refusalWithout(connection.remoteAddress()));
@@ -237,7 +231,7 @@ public final class ClientListener implements AutoCloseable {
                                 ChannelOption.RECVBUF_ALLOCATOR,
                                 new AdaptiveRecvByteBufAllocator(
                                         SMALLEST_READ_BYTES, FIRST_READ_BYTES, LARGEST_READ_BYTES));
-        new KeepAlive(options.keepaliveSeconds()).applyTo(bootstrap, ioModel);
+        new TcpKeepAlive(options.keepaliveSeconds()).applyTo(bootstrap, ioModel);
         return bootstrap;
     }
 

@@ -1,13 +1,12 @@
 package io.sierra.server.connection;
 
-/** A command that another thread has finished, on its way back to the event loop. */
+/** A result that another thread passes back to a connection's event loop. */
 public interface Completion {
-    /** Takes the result; called on the event loop of {@link #connection}. */
+    /** Processes the result on the event loop of {@link #connection}. */
     void onEventLoop();
 
-    /** Memory that the result takes. */
+    /** Returns the memory used by the result, in bytes. */
     int heldBytes();
 
-    /** The connection that asked. */
     ClientConnection connection();
 }

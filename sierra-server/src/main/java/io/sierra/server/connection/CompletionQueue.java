@@ -13,18 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queue of results for one event loop. Buckets and readers put results in; one task on the event
- * loop takes out all that are there, so a batch costs one wake-up and each connection one write.
- * The queue needs no bound: connections bound how much they have in flight.
+ * Passes results from bucket and reader threads to one event loop. A single task drains the queue,
+ * so a batch costs one wake-up, and one write per connection. The queue is unbounded because each
+ * connection limits its in-flight requests.
  */
 public final class CompletionQueue implements AppendSink {
     private static final Logger LOG = LoggerFactory.getLogger(CompletionQueue.class);
     private static final int CHUNK_LENGTH = 1024;
 
-    /** Results after which the event loop looks at its sockets again. */
+    /** Maximum results per drain, after which the event loop polls its sockets again. */
     private static final int DRAIN_LIMIT = 4096;
 
-    /** Shortest result that counts as under way: shorter ones are very many, and soon taken. */
+    /** Smaller results are not charged to the memory budget: they are frequent and short-lived. */
     private static final int COUNTED_BYTES = 1 << 10;
 
     private final EventExecutor eventLoop;
@@ -46,11 +46,13 @@ public final class CompletionQueue implements AppendSink {
         queue.offer(append);
     }
 
-    /** Takes a result of a reader or a subscription. */
+    /**
+     * Enqueues the result of a read or subscription. Call {@link #flush} to wake the event loop.
+     */
     public void completed(Completion completion) {
         int counted = countedBytes(completion);
         if (counted > 0) {
-            memory.addUnderWay(counted);
+            memory.addQueuedBytes(counted);
         }
         queue.offer(completion);
     }
@@ -75,7 +77,9 @@ public final class CompletionQueue implements AppendSink {
         }
     }
 
-    /** Takes results out. One that comes after the flag is down schedules the next drain. */
+    /**
+     * Processes queued results. A result that arrives after the flag is cleared schedules a drain.
+     */
     private void drain() {
         drainScheduled.set(false);
         long takenBytes = 0;
@@ -94,11 +98,11 @@ public final class CompletionQueue implements AppendSink {
         }
         touched.clear();
         if (takenBytes > 0) {
-            memory.addUnderWay(-takenBytes); // they count for the connections by now
+            memory.addQueuedBytes(-takenBytes); // now charged to the connections
         }
     }
 
-    /** Passes a result on. A failure ends only the connection of the result. */
+    /** Processes one result. An exception closes only that result's connection. */
     private void onCompletion(Completion completion) {
         ClientConnection connection = completion.connection();
         try {

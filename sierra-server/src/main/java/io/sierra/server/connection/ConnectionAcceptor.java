@@ -14,13 +14,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.IdentityHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a {@link ClientConnection} of each socket, or turns it away when there are too many. */
+/** Creates a {@link ClientConnection} for each socket, up to the connection limit. */
 final class ConnectionAcceptor extends ChannelInitializer<Channel> {
     private static final String TOO_MANY = "ERR max number of clients reached";
 
     private final FrontEnd frontEnd;
     private final ChannelGroup clients;
-    private final IdentityHashMap<EventExecutor, Loop> loops;
+    private final IdentityHashMap<EventExecutor, EventLoopContext> loops;
     private final @Nullable TlsContext tls;
 
     ConnectionAcceptor(
@@ -29,14 +29,14 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
         for (EventExecutor eventLoop : eventLoops) {
             LoopMetrics metrics = frontEnd.metrics().loop(loops.size());
             CompletionQueue completions = new CompletionQueue(eventLoop, frontEnd.memory());
-            loops.put(eventLoop, new Loop(completions, metrics));
+            loops.put(eventLoop, new EventLoopContext(completions, metrics));
         }
     }
 
     private ConnectionAcceptor(
             FrontEnd frontEnd,
             ChannelGroup clients,
-            IdentityHashMap<EventExecutor, Loop> loops,
+            IdentityHashMap<EventExecutor, EventLoopContext> loops,
             @Nullable TlsContext tls) {
         this.frontEnd = frontEnd;
         this.clients = clients;
@@ -44,54 +44,53 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
         this.tls = tls;
     }
 
-    /** An acceptor for TLS, whose connections count as those of this one. */
+    /** Returns a TLS acceptor that shares this acceptor's event loops and connection limit. */
     ConnectionAcceptor with(TlsContext context) {
         return new ConnectionAcceptor(frontEnd, clients, loops, context);
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // nobody is left who would want to know
+    @SuppressWarnings("FutureReturnValueIgnored") // a failure to close needs no handling
     protected void initChannel(Channel channel) {
         if (!frontEnd.metrics().tryConnect(frontEnd.options().maxConnections())) {
             if (tls == null) {
-                channel.pipeline().addLast(new TurnAway(TOO_MANY));
+                channel.pipeline().addLast(new RejectionHandler(TOO_MANY));
             } else {
-                channel.close(); // the reason could be sent only after a handshake
+                channel.close(); // an error reply would need a TLS handshake first
             }
             return;
         }
         channel.closeFuture().addListener(_ -> frontEnd.metrics().onDisconnected());
         clients.add(channel);
-        Loop loop = loops.get(channel.eventLoop());
+        EventLoopContext loop = loops.get(channel.eventLoop());
         if (loop == null) {
             throw new IllegalStateException("the event loop does not belong to this server");
         }
         if (tls != null) {
             channel.pipeline()
-                    .addLast(tls.current().newHandler(channel.alloc()), new TlsFailures());
+                    .addLast(tls.current().newHandler(channel.alloc()), new TlsErrorHandler());
         }
         channel.pipeline()
                 .addLast(new ClientConnection(frontEnd, channel, loop.completions, loop.metrics));
     }
 
-    /** Objects that the connections of an event loop share. */
-    private record Loop(CompletionQueue completions, LoopMetrics metrics) {}
+    private record EventLoopContext(CompletionQueue completions, LoopMetrics metrics) {}
 
     /**
-     * Serves an open connection that an event loop of ours has got from another one.
+     * Serves a connection that was moved to one of this server's event loops.
      *
-     * @param refusal why it is not served, as an error; null if it is
+     * @param refusal the error with which to reject the connection, or null to accept it
      */
     void takeOver(Channel channel, @Nullable String refusal) {
-        // Added as a handler, so that Netty closes the socket if it fails.
-        channel.pipeline().addLast(refusal == null ? this : new TurnAway(refusal));
+        // Add the acceptor as a handler, so that Netty closes the socket if initialization fails.
+        channel.pipeline().addLast(refusal == null ? this : new RejectionHandler(refusal));
         channel.pipeline().fireChannelActive();
     }
 
-    private static final class TurnAway extends ChannelInboundHandlerAdapter {
+    private static final class RejectionHandler extends ChannelInboundHandlerAdapter {
         private final byte[] reply;
 
-        TurnAway(String error) {
+        RejectionHandler(String error) {
             reply = ("-" + error + "\r\n").getBytes(StandardCharsets.US_ASCII);
         }
 

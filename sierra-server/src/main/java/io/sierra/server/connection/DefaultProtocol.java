@@ -1,11 +1,9 @@
 package io.sierra.server.connection;
 
-/** Protocol of a connection before its HELLO. */
+/** The protocol version that a connection uses until it sends HELLO. */
 public enum DefaultProtocol {
-    /** RESP2 as in Redis; RESP3 for the library that SierraDB's Rust client is built on. */
+    /** RESP2, as in Redis, but RESP3 for redis-rs, which SierraDB's Rust client uses. */
     AUTO,
-    /** RESP2. */
     RESP2,
-    /** RESP3. */
     RESP3
 }

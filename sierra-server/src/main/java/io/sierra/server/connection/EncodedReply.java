@@ -6,7 +6,7 @@ import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
-/** A reply that another thread encodes, and its place among the replies. */
+/** A placeholder in the reply queue for a reply that another thread encodes. */
 public abstract class EncodedReply implements PendingReply, Completion {
     private final ClientConnection connection;
     private final KnownCommand command;
@@ -14,18 +14,18 @@ public abstract class EncodedReply implements PendingReply, Completion {
     private final long startNanos;
     private final @Nullable Arguments request;
 
-    /** Written by the thread that encodes, read after the queue has handed this over. */
+    /** Written by the encoding thread, and published through the completion queue. */
     private @Nullable Frames reply;
 
-    /** Error text in place of {@link #reply}, handed over in the same way. */
+    /** The error to send instead of {@link #reply}, published through the completion queue. */
     private @Nullable String error;
 
     private boolean done;
 
     /**
-     * The reply to the current command of the connection.
+     * Creates the reply to the connection's current command.
      *
-     * @param isTimed whether it counts as slow if it takes long
+     * @param isTimed true if the command is eligible for the slow log
      */
     protected EncodedReply(ClientConnection connection, KnownCommand command, boolean isTimed) {
         this.connection = connection;
@@ -35,18 +35,18 @@ public abstract class EncodedReply implements PendingReply, Completion {
         this.request = isTimed ? connection.request() : null;
     }
 
-    /** Whether what comes later may go out before it, as pushes do while it waits for events. */
+    /** Returns true if pushes may be sent before this reply, as during a blocking read. */
     protected boolean mayBeOvertaken() {
         return false;
     }
 
-    /** Called when the result is in. The event loop. */
+    /** Called on the event loop when the result has arrived. */
     protected abstract void onDone();
 
-    /** Writes the reply if there is neither {@link #reply} nor {@link #error}. */
+    /** Writes the reply for a command that produced neither a result nor an error. */
     protected abstract void writeNothing(RespWriter out);
 
-    /** Sets the reply and takes it over. */
+    /** Sets the encoded reply and takes ownership of its buffer. */
     protected final void succeed(Frames encoded) {
         reply = encoded;
     }
@@ -85,7 +85,7 @@ public abstract class EncodedReply implements PendingReply, Completion {
         return startNanos;
     }
 
-    /** The request; null if it does not matter how long it takes. */
+    /** Returns the request for the slow log, or null if the command is not timed. */
     final @Nullable Arguments request() {
         return request;
     }

@@ -11,9 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Objects that all connections share.
+ * The services and state that all client connections share.
  *
- * @param connections the open ones by id
+ * @param connections the open connections by id
  */
 public record FrontEnd(
         FrontEndOptions options,

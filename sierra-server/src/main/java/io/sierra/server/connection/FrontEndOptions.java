@@ -6,33 +6,31 @@ import java.net.InetSocketAddress;
 import java.util.Set;
 
 /**
- * How the server listens to clients, and what one client may cost.
+ * The settings and resource limits for client connections.
  *
- * @param clientAddress where to listen; port 0 takes a free one
- * @param eventLoops threads that serve sockets, at least 1
- * @param defaultProtocol until a connection says HELLO
- * @param strictVersioning whether appends must say which version they expect
- * @param respLimits what a request may cost before it is refused
- * @param maxConnections open at once; further ones are told so and closed
- * @param maxInFlight commands of one connection without an answer; while there are that many
- *     nothing more is read from it
- * @param maxInFlightBytes the same for bytes of events being appended
- * @param outputHighBytes unsent replies of one connection at which nothing more is read from it
- * @param outputLowBytes unsent replies at which reading goes on, below {@code outputHighBytes}
- * @param memoryBytes unfinished requests, unread replies and events being appended of all
- *     connections together; beyond it connections that want more are closed
- * @param readerThreads threads that read events, at least 1
- * @param readerQueueLength reads that wait for a reader thread; further ones are refused
- * @param pageBytes a scan ends its page before it grows beyond this, with one event at least
- * @param maxBlockMillis longest time that EREAD and EPREAD wait
- * @param peerId name of this node in the reply to HELLO
- * @param idsLikeOptions stream ids that are meant though they look like misspelt options
- * @param keepaliveSeconds silence after which a client is asked whether it is still there; 0: never
- * @param slowerThanMicros of {@code SLOWLOG}: commands that take so long or longer are kept;
- *     negative: none
- * @param slowLogLength how many of them are kept
- * @param memberTimeoutMillis silence after which a member of a group loses its events; 0: never
- * @param maxDeliveries after which an entry of a group of workers is set aside; 0: never
+ * @param clientAddress the listen address; port 0 selects a free port
+ * @param eventLoops the number of network threads, at least 1
+ * @param defaultProtocol the protocol version before HELLO
+ * @param strictVersioning true if appends must state an expected version
+ * @param respLimits the size limits of a request
+ * @param maxConnections further connections get an error and are closed
+ * @param maxInFlight unanswered commands per connection at which reading from the socket pauses
+ * @param maxInFlightBytes bytes of in-flight appends per connection at which reading pauses
+ * @param outputHighBytes unsent reply bytes per connection at which reading pauses
+ * @param outputLowBytes unsent reply bytes at which reading resumes; below {@code outputHighBytes}
+ * @param memoryBytes total budget for partial requests, unsent replies and in-flight appends;
+ *     beyond it, connections that need more memory are closed
+ * @param readerThreads the number of threads that read events, at least 1
+ * @param readerQueueLength maximum reads waiting for a reader thread; further reads are rejected
+ * @param pageBytes maximum size of a scan page, which always has at least one event
+ * @param maxBlockMillis maximum time for which EREAD and EPREAD block
+ * @param peerId the name of this node in the reply to HELLO
+ * @param idsLikeOptions stream ids that are accepted although they look like misspelt options
+ * @param keepaliveSeconds idle time before TCP keepalive probes start; 0 disables them
+ * @param slowerThanMicros the inclusive threshold of {@code SLOWLOG}; negative disables the log
+ * @param slowLogLength maximum number of slow log entries
+ * @param memberTimeoutMillis idle time before a group member's events are reassigned; 0 for never
+ * @param maxDeliveries deliveries after which a consumer group parks an entry; 0 for never
  */
 public record FrontEndOptions(
         InetSocketAddress clientAddress,
@@ -58,7 +56,7 @@ public record FrontEndOptions(
         int memberTimeoutMillis,
         int maxDeliveries) {
 
-    /** Libraries that write a whole pipeline before they read may do so with 50,000 appends. */
+    /** Large enough for libraries that send a pipeline of 50,000 appends before reading a reply. */
     private static final int OUTPUT_HIGH_BYTES = 16 << 20;
 
     private static final int MAX_BLOCK_MILLIS = 3_600_000;
@@ -86,7 +84,7 @@ public record FrontEndOptions(
         idsLikeOptions = Set.copyOf(idsLikeOptions);
     }
 
-    /** Options with which no entry is set aside. */
+    /** Creates options with which consumer groups never park an entry. */
     public FrontEndOptions(
             InetSocketAddress clientAddress,
             int eventLoops,
@@ -134,7 +132,7 @@ public record FrontEndOptions(
                 /* maxDeliveries= */ 0);
     }
 
-    /** Options with the default timeout of members. */
+    /** Creates options with the default timeout for consumer group members. */
     public FrontEndOptions(
             InetSocketAddress clientAddress,
             int eventLoops,
@@ -180,7 +178,7 @@ public record FrontEndOptions(
                 DEFAULT_MEMBER_TIMEOUT_MILLIS);
     }
 
-    /** Options with the defaults for all that follows {@code peerId}. */
+    /** Creates options with defaults for all components after {@code peerId}. */
     public FrontEndOptions(
             InetSocketAddress clientAddress,
             int eventLoops,
@@ -222,7 +220,7 @@ public record FrontEndOptions(
                 DEFAULT_MEMBER_TIMEOUT_MILLIS);
     }
 
-    /** The defaults at this address: half the cores serve sockets, as many threads read. */
+    /** Returns the defaults. Event loops and reader threads each number half the processors. */
     public static FrontEndOptions defaultsAt(InetSocketAddress clientAddress) {
         int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         return new FrontEndOptions(
@@ -244,10 +242,10 @@ public record FrontEndOptions(
                 "sierra");
     }
 
-    private static void check(String name, long value, long least, long most) {
-        if (value < least || value > most) {
+    private static void check(String name, long value, long minValue, long maxValue) {
+        if (value < minValue || value > maxValue) {
             throw new IllegalArgumentException(
-                    name + " must be " + least + " to " + most + ", not " + value);
+                    name + " must be " + minValue + " to " + maxValue + ", not " + value);
         }
     }
 }

@@ -5,14 +5,12 @@ import io.sierra.server.tls.TlsContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Status of the front end.
+ * A snapshot of the client listener's resource usage.
  *
- * @param metrics its counters
- * @param maxConnections limit of connections that are open at once
- * @param queuedReads reads that wait for a thread
- * @param heldBytes unfinished requests, unread replies and events being appended
- * @param memoryBytes limit of {@code heldBytes}
- * @param tls shown to clients that connect by TLS; null if they cannot
+ * @param queuedReads the number of reads waiting for a reader thread
+ * @param heldBytes memory used by partial requests, unsent replies and in-flight appends
+ * @param memoryBytes the limit for {@code heldBytes}
+ * @param tls the server's TLS context, or null if TLS is disabled
  */
 public record FrontEndStatus(
         ServerMetrics metrics,

@@ -5,10 +5,10 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import org.jspecify.annotations.Nullable;
 
-/** Received bytes that were not taken yet; nearly always none, or the start of a line. */
+/** Buffers received bytes that have not been decoded. Usually empty, or holds a partial line. */
 final class InputBuffer {
-    /** A rest up to this size does not keep the buffer that it came in. */
-    private static final int SMALL_REST_BYTES = 1024;
+    /** A remainder up to this size is copied, so that its larger buffer can be released. */
+    private static final int SMALL_REMAINDER_BYTES = 1024;
 
     private final ByteBufAllocator allocator;
     private @Nullable ByteBuf bytes;
@@ -17,7 +17,7 @@ final class InputBuffer {
         this.allocator = allocator;
     }
 
-    /** Appends; takes {@code more} over. */
+    /** Appends {@code more} and takes ownership of it. */
     void add(ByteBuf more) {
         ByteBuf before = bytes;
         bytes =
@@ -26,37 +26,36 @@ final class InputBuffer {
                         : ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, before, more);
     }
 
-    /** The bytes, null if there are none. */
+    /** Returns the buffered bytes, or null if there are none. */
     @Nullable ByteBuf bytes() {
         return bytes;
     }
 
-    /** Number of bytes that wait. */
     int lengthBytes() {
-        ByteBuf rest = bytes;
-        return rest == null ? 0 : rest.readableBytes();
+        ByteBuf remainder = bytes;
+        return remainder == null ? 0 : remainder.readableBytes();
     }
 
-    /** Gives back memory that is not needed. */
+    /** Releases unused buffer capacity. */
     void trim() {
-        ByteBuf rest = bytes;
-        if (rest == null || rest.readableBytes() > SMALL_REST_BYTES) {
+        ByteBuf remainder = bytes;
+        if (remainder == null || remainder.readableBytes() > SMALL_REMAINDER_BYTES) {
             return;
         }
-        if (!rest.isReadable()) {
+        if (!remainder.isReadable()) {
             bytes = null;
-            rest.release();
-        } else if (rest.capacity() > 2 * SMALL_REST_BYTES) {
-            bytes = allocator.buffer(rest.readableBytes()).writeBytes(rest);
-            rest.release();
+            remainder.release();
+        } else if (remainder.capacity() > 2 * SMALL_REMAINDER_BYTES) {
+            bytes = allocator.buffer(remainder.readableBytes()).writeBytes(remainder);
+            remainder.release();
         }
     }
 
     void discard() {
-        ByteBuf rest = bytes;
+        ByteBuf remainder = bytes;
         bytes = null;
-        if (rest != null) {
-            rest.release();
+        if (remainder != null) {
+            remainder.release();
         }
     }
 }

@@ -10,13 +10,13 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How sockets are served.
+ * A Netty transport: epoll or NIO.
  *
- * @param name as {@code INFO} shows it
+ * @param name the name that {@code INFO} reports
  */
 public record IoModel(
         String name, IoHandlerFactory handlers, Class<? extends ServerChannel> channel) {
-    /** The kernel's own model where there is one, else the JDK's. */
+    /** Returns epoll if it is available, or else NIO. */
     public static IoModel best() {
         return Epoll.isAvailable() ? epoll() : nio();
     }
@@ -34,11 +34,11 @@ public record IoModel(
     }
 
     /**
-     * Why epoll is missing on a Linux; null if it is not, and on other systems.
+     * Returns the reason why epoll is unavailable on Linux, or null if it is available or the
+     * system is not Linux.
      *
-     * <p>Netty looks for its library in {@code java.library.path}, where an installation has it.
-     * Failing that, it unpacks it into the directory for temporary files, from which a system may
-     * run nothing.
+     * <p>Netty first looks for its native library in {@code java.library.path}, where the installed
+     * server has it. Otherwise Netty unpacks it into the temporary directory, which may be noexec.
      */
     static @Nullable String whyNoEpoll() {
         if (Epoll.isAvailable() || !System.getProperty("os.name", "").equals("Linux")) {

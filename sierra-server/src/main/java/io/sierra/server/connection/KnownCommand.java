@@ -2,17 +2,17 @@ package io.sierra.server.connection;
 
 import io.sierra.server.resp.Arguments;
 
-/** A command, as far as connections know it. */
+/** The part of a command's description that the connection layer needs. */
 public interface KnownCommand {
-    /** Name in lower case. */
+    /** Returns the lower-case command name. */
     String name();
 
-    /** Place among all commands, by which they are counted. */
+    /** Returns the command's index in the command table and in the per-command metrics. */
     int index();
 
     /**
-     * Number of elements of a request that may stand in the slow log, the name included. The others
-     * may be a password; with 0 there is no entry at all.
+     * Returns how many request elements, including the name, the slow log may show. The rest may
+     * contain a password. A result of 0 suppresses the entry.
      */
     int shownElements(Arguments request);
 }

@@ -7,34 +7,34 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Memory that the connections together may hold: incomplete requests, unread replies, pushes on
- * their way, events that are being appended, and names of channels. Limits of a single connection
- * do not bound the memory of thousands.
+ * The memory limit that all connections share, for partial requests, unsent replies and pushes,
+ * in-flight appends, and channel names. Per-connection limits alone cannot bound the memory of
+ * thousands of connections.
  *
- * <p>When it is used up, requests that need more are refused, and connections with unread replies
- * are closed when they ask for more. Small ones are left alone, so the server can still be asked
- * for its status.
+ * <p>When the budget is exhausted, requests that need more memory are rejected, and connections
+ * whose unsent replies keep growing are closed. Small requests are exempt, so that operators can
+ * still query the server's status.
  */
 public final class MemoryBudget {
-    /** Memory that a connection may always hold: an ordinary command and its reply. */
+    /** Memory that a connection may always use: enough for an ordinary command and its reply. */
     static final int ALWAYS_ALLOWED_BYTES = 16 << 10;
 
-    /** Length from which metadata and payloads in replies are read while they are sent. */
-    private static final int LONG_REPLY_BYTES = 1 << 20;
+    /** Metadata and payloads of at least this size are streamed from storage instead of copied. */
+    private static final int STREAMING_THRESHOLD_BYTES = 1 << 20;
 
-    /** The same while memory is short. */
-    private static final int SHORT_REPLY_BYTES = 128 << 10;
+    /** The streaming threshold while memory is low. */
+    private static final int LOW_MEMORY_STREAMING_THRESHOLD_BYTES = 128 << 10;
 
-    /** Divisor of the limit, for results that do not count for their connection yet. */
-    private static final int UNDER_WAY_PART = 4;
+    /** Results queued for the event loops may use up to the limit divided by this number. */
+    private static final int QUEUED_FRACTION = 4;
 
     private static final long PAUSE_NANOS = 50_000;
 
     private final long limitBytes;
     private final AtomicLong held = new AtomicLong();
 
-    /** Replies and pushes that other threads have made and no event loop has taken over. */
-    private final AtomicLong underWay = new AtomicLong();
+    /** Bytes of replies and pushes that are queued for an event loop. */
+    private final AtomicLong queuedBytes = new AtomicLong();
 
     @Published private volatile boolean closed;
 
@@ -42,29 +42,28 @@ public final class MemoryBudget {
         this.limitBytes = limitBytes;
     }
 
-    /** Bytes that are held now. */
     long heldBytes() {
         return held.get();
     }
 
-    /** Whether more is held than should be. */
+    /** Returns true if more memory is in use than the limit allows. */
     public boolean isExceeded() {
         return held.get() > limitBytes;
     }
 
-    /** Whether work that can wait should wait: the rest is for work that cannot. */
-    boolean isShort() {
+    /** Returns true if over half the budget is used, so that deferrable work should wait. */
+    boolean isLow() {
         return held.get() > limitBytes / 2;
     }
 
-    /** Length of metadata and payloads from which on a reply does not copy them. */
+    /** Returns the size from which metadata and payloads are streamed instead of copied. */
     public int longReplyBytes() {
-        return isShort() ? SHORT_REPLY_BYTES : LONG_REPLY_BYTES;
+        return isLow() ? LOW_MEMORY_STREAMING_THRESHOLD_BYTES : STREAMING_THRESHOLD_BYTES;
     }
 
     /**
-     * Waits until the event loops have taken over enough of the results for them. They never wait
-     * for the callers, which must have handed on all results that they have.
+     * Blocks until the event loops have drained enough queued results. Callers must first flush
+     * their own results. Event loops never wait for callers, so this cannot deadlock.
      */
     public void awaitRoom() {
         while (!hasRoom()) {
@@ -72,29 +71,28 @@ public final class MemoryBudget {
         }
     }
 
-    /** Whether {@link #awaitRoom} would not wait. */
+    /** Returns true if {@link #awaitRoom} would not block. */
     boolean hasRoom() {
-        return underWay.get() <= limitBytes / UNDER_WAY_PART || closed;
+        return queuedBytes.get() <= limitBytes / QUEUED_FRACTION || closed;
     }
 
-    /** Adds bytes that were made for an event loop; negative if it has taken them over. */
-    void addUnderWay(long lengthBytes) {
-        underWay.addAndGet(lengthBytes);
+    /** Adds bytes queued for an event loop. Negative when the event loop has drained them. */
+    void addQueuedBytes(long lengthBytes) {
+        queuedBytes.addAndGet(lengthBytes);
     }
 
-    /** Ends all waits, since nobody takes anything over any more. */
+    /** Unblocks all waiting threads, because the event loops are stopping. */
     void close() {
         closed = true;
     }
 
-    /** Failure of a request for which no memory is left. */
+    /** Returns the failure for a request that is rejected for lack of memory. */
     public Failure full() {
         return new Failure.MemoryFull(/* neededBytes= */ 0, limitBytes);
     }
 
-    /** The share of a new connection. */
-    Share newShare() {
-        return new Share();
+    ConnectionUsage newConnectionUsage() {
+        return new ConnectionUsage();
     }
 
     private boolean tryTake(long lengthBytes) {
@@ -108,17 +106,17 @@ public final class MemoryBudget {
         return false;
     }
 
-    /** Memory that one connection holds. Used by its event loop. */
-    final class Share implements RequestMemory {
+    /** One connection's usage of the budget. Confined to the connection's event loop. */
+    final class ConnectionUsage implements RequestMemory {
         private long client;
         private long other;
 
         /**
-         * Updates the memory that the connection holds.
+         * Updates the connection's usage, and returns true if the connection must be closed.
          *
-         * @param clientBytes memory that only the client can free: by sending more or by reading
-         * @param otherBytes memory that is freed by itself or is bounded otherwise
-         * @return whether the connection has to be closed
+         * @param clientBytes memory that only the client can free, by finishing a request or
+         *     reading
+         * @param otherBytes memory that the server frees by itself, or that has its own bound
          */
         boolean hold(long clientBytes, long otherBytes) {
             long change = clientBytes + otherBytes - client - other;
@@ -129,7 +127,7 @@ public final class MemoryBudget {
             return asksForMore && now > limitBytes;
         }
 
-        /** Takes memory, which counts until the next {@link #hold} tells what is left of it. */
+        /** Reserves memory until the next {@link #hold} reports the actual usage. */
         @Override
         public boolean tryTake(long lengthBytes) {
             boolean isTaken = MemoryBudget.this.tryTake(lengthBytes);
@@ -142,7 +140,7 @@ public final class MemoryBudget {
             return limitBytes;
         }
 
-        /** Frees all memory of a connection that is gone. */
+        /** Frees all memory of a closed connection. */
         void release() {
             hold(0, 0);
         }

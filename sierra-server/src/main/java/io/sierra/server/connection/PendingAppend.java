@@ -12,9 +12,9 @@ import io.sierra.storage.agent.AppendRequest;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** An append that its bucket has not answered yet, and its place among the replies. */
+/** An in-flight append, which is also the placeholder for its reply in the reply queue. */
 public class PendingAppend extends AppendRequest implements PendingReply, Completion {
-    /** Approximate memory of an event besides its name and data, until it is answered. */
+    /** Estimated memory overhead of an in-flight event, excluding its name and data. */
     private static final int EVENT_BYTES = 400;
 
     private final Command.Write command;
@@ -27,18 +27,18 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     private final @Nullable Arguments request;
     private final boolean reportsIdConflictLast;
 
-    /** Written by the bucket's thread, read after the queue has handed this request over. */
+    /** Written by the bucket thread, and published through the completion queue. */
     private @Nullable AppendResult result;
 
     private boolean done;
 
-    /** The append of the connection's current command. */
+    /** Creates the append for the connection's current command, with the default reply format. */
     public PendingAppend(
             Command.Write command, ClientConnection connection, KnownCommand knownCommand) {
         this(command, AppendReply.OF_EVENTS, connection, knownCommand);
     }
 
-    /** The same with a reply of the command's own. */
+    /** Creates an append with a command-specific reply format. */
     public PendingAppend(
             Command.Write command,
             AppendReply reply,
@@ -66,7 +66,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         return reportsIdConflictLast;
     }
 
-    /** Called by the thread that has the result. */
+    /** Stores the result. Called by the thread that completed the append. */
     final void finish(AppendResult appendResult) {
         result = appendResult;
     }
@@ -79,7 +79,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
 
     @Override
     public final int heldBytes() {
-        return 0; // of the result; for what is appended see lengthBytes
+        return 0; // the result is small; lengthBytes() covers the events
     }
 
     @Override
@@ -103,12 +103,14 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         return request;
     }
 
-    /** Memory that the events take until they are answered. */
+    /** Returns the memory that the events use while in flight. */
     final long lengthBytes() {
         return lengthBytes;
     }
 
-    /** Part of {@link #lengthBytes} not taken while the events came: half of what is not data. */
+    /**
+     * Returns the part of {@link #lengthBytes} that decoding did not reserve: half the overhead.
+     */
     final long moreBytes() {
         return (long) EVENT_BYTES / 2 * command.events().size();
     }
@@ -131,7 +133,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         }
     }
 
-    /** Whether a failure is no error to the client. */
+    /** Returns true if the failure gets a nil reply instead of an error. */
     final boolean isNil(Failure failure) {
         return reply.isNil(failure);
     }
@@ -142,7 +144,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         return own != null ? own : connection.access().textOf(failure, command.partitionKey());
     }
 
-    /** Writes the answer of an append that succeeded. */
+    /** Writes the reply to a successful append. */
     protected void writeAppended(Appended appended, ReplyQueue out) {
         int leader = connection.leaderElsewhere(appended.partitionId());
         reply.write(command, appended, leader, out.writer(version));

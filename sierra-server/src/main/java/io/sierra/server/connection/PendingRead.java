@@ -7,14 +7,14 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.ReadHint;
 import org.jspecify.annotations.Nullable;
 
-/** A read that no reader has answered yet. */
+/** An in-flight read, which is also the placeholder for its reply in the reply queue. */
 final class PendingRead extends EncodedReply {
     private static final long[] NO_ENDS = {};
 
     private final Read request;
     private final int partitionId;
     private final @Nullable User limits;
-    private final boolean hasStored;
+    private final boolean isTransactionCommitted;
     private long[] ends = NO_ENDS;
     private long watermark;
     private long afterAppend;
@@ -26,15 +26,14 @@ final class PendingRead extends EncodedReply {
         this.request = request;
         this.partitionId = partitionId;
         this.limits = connection.access().limits();
-        this.hasStored = connection.hasStored();
+        this.isTransactionCommitted = connection.isTransactionCommitted();
     }
 
-    /** Request for the reader. */
     Read read() {
         return request;
     }
 
-    /** The user who asks, if there are streams that he may not see. */
+    /** Returns the requesting user if the user's read permissions are restricted, or else null. */
     @Nullable User limits() {
         return limits;
     }
@@ -43,20 +42,17 @@ final class PendingRead extends EncodedReply {
         return partitionId;
     }
 
-    /** End of the sequences of its partition that it may see, exclusive. */
+    /** Returns the exclusive upper bound of the partition sequences that the read may see. */
     long watermark() {
         return watermark;
     }
 
-    /**
-     * Ends of all partitions, by their id; empty if it {@link Read#isOfOneInstant is not} about
-     * them.
-     */
+    /** Returns all watermarks by partition id; empty unless {@link Read#isOfOneInstant}. */
     long[] ends() {
         return ends;
     }
 
-    void fixEnds(long[] now) {
+    void setWatermarks(long[] now) {
         ends = now;
     }
 
@@ -64,8 +60,8 @@ final class PendingRead extends EncodedReply {
         watermark = Math.max(watermark, end);
     }
 
-    /** Sets the hint for the reader; the watermark rises no more. */
-    void giveHint(ReadHint found) {
+    /** Sets the prefetch hint. The watermark must not be raised afterwards. */
+    void setHint(ReadHint found) {
         hint = found;
     }
 
@@ -73,12 +69,12 @@ final class PendingRead extends EncodedReply {
         return hint;
     }
 
-    /** Keeps it from starting until the end of its partition is known. */
+    /** Prevents the read from starting until the leader's read index has arrived. */
     void hold() {
         held = true;
     }
 
-    /** Sets the end of its partition, or why that is not known, and lets it start. */
+    /** Applies the leader's read index, or the failure to get it, and allows the read to start. */
     void release(long end, @Nullable Failure failure) {
         held = false;
         raiseWatermark(end);
@@ -91,7 +87,7 @@ final class PendingRead extends EncodedReply {
         return held;
     }
 
-    /** Number of the connection's last append before it. */
+    /** Returns the number of the connection's last append before this read. */
     long afterAppend() {
         return afterAppend;
     }
@@ -102,7 +98,7 @@ final class PendingRead extends EncodedReply {
 
     @Override
     public void fail(String text) {
-        super.fail(hasStored ? ErrorReplies.besideStored(text) : text);
+        super.fail(isTransactionCommitted ? ErrorReplies.besideStored(text) : text);
     }
 
     @Override

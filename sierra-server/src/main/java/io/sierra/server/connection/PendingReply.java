@@ -1,16 +1,16 @@
 package io.sierra.server.connection;
 
-/** A reply that waits for those before it, or for its own result. */
+/** A reply that is waiting for its result or for earlier replies. */
 public interface PendingReply {
-    /** Whether it could be written now. */
+    /** Returns true if the result is available. */
     boolean isDone();
 
-    /** Memory that it takes while it waits. */
+    /** Returns the memory that the reply uses while it waits, in bytes. */
     int heldBytes();
 
-    /** Writes it; called once, when it is done and nothing stands before it. */
+    /** Writes the reply. Called once, when the reply is done and first in the queue. */
     void writeTo(ReplyQueue out);
 
-    /** Gives back what it holds; called instead of {@link #writeTo} when nobody will read it. */
+    /** Releases the reply's resources. Called instead of {@link #writeTo} after a disconnect. */
     void discard();
 }

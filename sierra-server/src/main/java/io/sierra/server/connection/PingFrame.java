@@ -4,17 +4,16 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
 /**
- * PING as every library sends it. Health checks and latency probes consist of it, so it is
- * recognised and answered without an object being made.
+ * Recognizes the standard encoding of PING. Health checks and latency probes send it often, so it
+ * has a fast path that allocates nothing.
  */
 final class PingFrame {
-    /** The reply. */
     static final byte[] PONG = "+PONG\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private static final int LENGTH = 14;
     private static final int TAIL_OFFSET = LENGTH - Long.BYTES;
 
-    /** The first eight bytes of {@code *1 $4 PING}, and the last eight, which overlap. */
+    /** The first eight bytes of {@code *1 $4 PING}. The tails are the last eight, and overlap. */
     private static final long HEAD = bytes("*1\r\n$4\r\n");
 
     private static final long UPPER_TAIL = bytes("\r\nPING\r\n");
@@ -22,7 +21,7 @@ final class PingFrame {
 
     private PingFrame() {}
 
-    /** Takes the PINGs that come next in {@code in}, at most {@code limit}; returns how many. */
+    /** Consumes up to {@code limit} consecutive PINGs, and returns their number. */
     static int take(ByteBuf in, int limit) {
         int taken = 0;
         while (taken < limit && isNext(in)) {

@@ -3,16 +3,15 @@ package io.sierra.server.connection;
 import io.sierra.server.resp.Frames;
 
 /**
- * Pushes that a subscription has made. Those that come while commands are under way go out after
- * the replies to these commands.
+ * A chunk of encoded pushes from a subscription, sent after the replies to in-flight commands.
  *
- * @param heldBytes memory that they count for until the socket has taken them
+ * @param heldBytes the bytes charged to flow control until the socket has accepted the pushes
  */
 public record PushBlock(Frames frames, int heldBytes, PushFlow flow) implements PendingReply {
-    /** Counts new pushes, and for a long value the part that is in memory while it is sent. */
+    /** Creates a block and charges it to flow control. Streamed values count as one chunk. */
     public static PushBlock of(Frames frames, PushFlow flow) {
         int heldBytes = frames.heldBytes() + (frames.hasLongValues() ? flow.pieceBytes() : 0);
-        flow.onMade(heldBytes);
+        flow.onEncoded(heldBytes);
         return new PushBlock(frames, heldBytes, flow);
     }
 
@@ -28,7 +27,7 @@ public record PushBlock(Frames frames, int heldBytes, PushFlow flow) implements 
 
     @Override
     public void discard() {
-        flow.onGone(heldBytes);
+        flow.onSentOrDiscarded(heldBytes);
         frames.release();
     }
 }

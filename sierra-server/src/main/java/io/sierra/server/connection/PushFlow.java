@@ -6,22 +6,22 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flow control for the pushes of one connection, by the bytes that its socket has not taken.
- * Subscriptions stop at a small number and go on when it has gone down, so a client that does not
- * read costs little. Their threads ask and add, the event loop subtracts.
+ * Flow control for the pushes of one connection, based on the bytes not yet written to the socket.
+ * Subscriptions pause at a high-water mark and resume at a low-water mark, so a slow client uses
+ * little memory. Subscription threads add to the count, and the event loop subtracts.
  */
 public final class PushFlow {
-    /** Unsent bytes at which subscriptions stop: one piece is written while the next is made. */
+    /** Unsent bytes at which subscriptions pause. Lets encoding overlap with writing. */
     private static final int HIGH_BYTES = 256 << 10;
 
-    /** Unsent bytes at which subscriptions go on. */
+    /** Unsent bytes at which subscriptions resume. */
     private static final int LOW_BYTES = 64 << 10;
 
-    /** Size of a piece that a subscription hands over. */
-    private static final int PIECE_BYTES = 64 << 10;
+    /** Size of the chunks that a subscription passes to the event loop. */
+    private static final int CHUNK_BYTES = 64 << 10;
 
-    /** The same while memory is short. */
-    private static final int SMALL_PIECE_BYTES = 4 << 10;
+    /** The chunk size while memory is low. */
+    private static final int SMALL_CHUNK_BYTES = 4 << 10;
 
     private final MemoryBudget memory;
     private final AtomicLong unsent = new AtomicLong();
@@ -32,60 +32,58 @@ public final class PushFlow {
     }
 
     /**
-     * Whether more pushes may be made. While the server's memory is short, only a connection that
-     * holds nothing has room: each has its turn, however many others do not read.
+     * Returns true if more pushes may be produced. While memory is low, this requires that the
+     * connection has no unsent pushes, so that slow clients cannot starve other clients.
      */
     public boolean hasRoom() {
         long bytes = unsent.get();
-        return bytes == 0 || (bytes < HIGH_BYTES && !memory.isShort());
+        return bytes == 0 || (bytes < HIGH_BYTES && !memory.isLow());
     }
 
-    /** Waits if much more was made for all connections than their event loops have taken over. */
+    /** Blocks while too many results are queued for the event loops of all connections. */
     public void awaitEventLoops() {
         memory.awaitRoom();
     }
 
-    /** Size at which a piece is handed over. Longer values are read when they are sent. */
+    /** Returns the current chunk size. Larger values are streamed from storage. */
     public int pieceBytes() {
-        return memory.isShort() ? SMALL_PIECE_BYTES : PIECE_BYTES;
+        return memory.isLow() ? SMALL_CHUNK_BYTES : CHUNK_BYTES;
     }
 
-    /** Bytes made and not sent. */
     long unsentBytes() {
         return unsent.get();
     }
 
-    /** Counts new bytes. */
-    void onMade(int lengthBytes) {
+    void onEncoded(int lengthBytes) {
         unsent.addAndGet(lengthBytes);
     }
 
     /**
-     * Queues a subscription; the event loop runs {@code onRoom} when there may be room. The caller
-     * checks once more afterwards, for the room may have come meanwhile.
+     * Registers a callback that the event loop runs when capacity may be available. The caller must
+     * check {@link #hasRoom} again afterwards, to avoid a lost wake-up.
      */
-    public void await(Runnable onRoom) {
-        waiting.add(onRoom);
+    public void await(Runnable onCapacity) {
+        waiting.add(onCapacity);
     }
 
     /** Subtracts bytes that were sent or discarded, and resumes subscriptions. */
-    void onGone(int lengthBytes) {
+    void onSentOrDiscarded(int lengthBytes) {
         unsent.addAndGet(-lengthBytes);
-        Runnable next = nextInLine();
+        Runnable next = nextToResume();
         while (next != null) {
             next.run();
-            next = nextInLine();
+            next = nextToResume();
         }
     }
 
     /**
-     * The next subscription to resume. Checks the room each time: a subscription that finds none is
-     * queued again, and the event loop must not go round with it. The others are resumed when more
-     * bytes have left; there are unsent ones then.
+     * Returns the next subscription to resume, or null. Rechecks capacity on every call: a
+     * subscription that finds none queues itself again, which would make the event loop spin. If
+     * capacity is lacking, bytes are still unsent, and sending them triggers another attempt.
      */
-    private @Nullable Runnable nextInLine() {
+    private @Nullable Runnable nextToResume() {
         long bytes = unsent.get();
-        boolean mayGoOn = bytes == 0 || (bytes <= LOW_BYTES && !memory.isShort());
-        return mayGoOn ? waiting.poll() : null;
+        boolean mayResume = bytes == 0 || (bytes <= LOW_BYTES && !memory.isLow());
+        return mayResume ? waiting.poll() : null;
     }
 }

@@ -10,76 +10,68 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A look at confirmed events, for which a reader thread may wait for the disk. It sees all earlier
- * appends of its connection and no later ones. Once it is parsed, it says for itself what it needs.
+ * A read of committed events. Runs on a reader thread, which may block on the disk. A read sees all
+ * earlier appends of its connection and no later appends. Its methods declare how to schedule it.
  */
 public non-sealed interface Read extends Request {
-    /** Partition of a read that may have to look into all of them. */
+    /** The partition id of a read that may access any partition. */
     int ANY_PARTITION = -1;
 
-    /**
-     * A read that may list or count streams. No watermark bounds those, so later appends of the
-     * connection wait for it.
-     */
+    /** A read that lists or counts streams. It has no watermark, so later appends must wait. */
     interface Listing extends Read {}
 
-    /** Id of the partition that it looks at, or {@link #ANY_PARTITION}. */
+    /** Returns the id of the partition to read, or {@link #ANY_PARTITION}. */
     default int partitionIn(Node node) {
         return ANY_PARTITION;
     }
 
-    /** This read for a user who may not see every stream. */
+    /** Returns this read rewritten so that streams hidden from the user appear not to exist. */
     default Read seenBy(User user, HiddenStreams hidden) {
         return this;
     }
 
     /**
-     * Id of the event that it looks for. Such a read has no watermark, so no later append of an
-     * event with a given id may overtake it. Null for all others.
+     * Returns the event id if this is a lookup by id, or else null. Such a lookup has no watermark,
+     * so later appends with explicit event ids must wait for it.
      */
     default @Nullable EventId eventId() {
         return null;
     }
 
     /**
-     * Whether it tells how far a stream or a partition is: another node may have confirmed more,
-     * and the client may know.
+     * Returns true if the read reports the latest position of a stream or partition. Such a read
+     * must consult the leader, because the client may have seen newer events on another node.
      */
     default boolean isAboutLatest() {
         return false;
     }
 
-    /**
-     * Whether it needs the ends of all partitions at the moment of the request. It waits for all
-     * earlier appends then.
-     */
+    /** Returns true if the read needs a snapshot of all watermarks, taken after earlier appends. */
     default boolean isOfOneInstant() {
         return false;
     }
 
-    /** Whether the event loop can answer it, since the watermark is all that it needs. */
+    /** Returns true if the read needs only the watermark, so the event loop can answer it. */
     default boolean needsNoReader() {
         return false;
     }
 
-    /** Whether its reply can be long. */
+    /** Returns true if the reply can be large. */
     default boolean isPage() {
         return true;
     }
 
     /**
-     * Announces what it will read.
-     *
-     * @param partitionId that of {@link #partitionIn}
+     * Registers the data to prefetch. {@code partitionId} is the result of {@link #partitionIn}.
      */
     default void announce(int partitionId, ReadAhead ahead) {
-        ahead.scanPartition(0, 0); // to keep its place in the order
+        ahead.scanPartition(0, 0); // placeholder: hints are matched to reads by index
     }
 
     /**
-     * Reads, and writes the reply.
+     * Performs the read and writes the reply.
      *
-     * @throws RefusedException with an error reply in place of what was written
+     * @throws RefusedException to discard the partial reply and send an error instead
      */
     void answer(ReadContext context, RespWriter out) throws IOException;
 }

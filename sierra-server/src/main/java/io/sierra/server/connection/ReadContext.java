@@ -10,16 +10,15 @@ import io.sierra.storage.read.ReadHint;
 import java.io.IOException;
 
 /**
- * Everything that one read may use while it is answered.
+ * The inputs of one executing read.
  *
- * @param node that reads
- * @param reader for the events that the user may see
- * @param partitionId that of {@link Read#partitionIn}
- * @param watermark of that partition
- * @param ends of all partitions, by their id, if the read {@link Read#isOfOneInstant}
- * @param hint from what the read has announced
- * @param pageBytes after which a reply of several events ends
- * @param longFromBytes length from which a value is read while it is sent
+ * @param reader returns only the events that the user may read
+ * @param partitionId the result of {@link Read#partitionIn}
+ * @param watermark the exclusive upper bound of the read in that partition
+ * @param ends all watermarks by partition id, if {@link Read#isOfOneInstant} is true
+ * @param hint the result of prefetching
+ * @param pageBytes the size limit of a reply with several events
+ * @param longFromBytes the size from which a value is streamed instead of copied
  */
 public record ReadContext(
         Node node,
@@ -33,22 +32,20 @@ public record ReadContext(
         ByteBufAllocator allocator) {
     private static final int FIRST_CAPACITY = 512;
 
-    /** Parts of a long read after which it leaves the thread to others. */
-    private static final int PATIENCE_PARTS = 10;
+    /** Number of parts after which a read must leave the shared reader thread. */
+    private static final int MAX_PARTS_ON_SHARED_THREAD = 10;
 
-    /** An empty buffer for a part of the reply. */
+    /** Returns an empty buffer for part of the reply. */
     public Frames newFrames() {
         return new Frames(allocator.buffer(FIRST_CAPACITY));
     }
 
     /**
-     * Moves a long read to a thread of its own, where it begins again, and ends it there when its
-     * client has gone.
-     *
-     * @param parts of the read so far
+     * Called after each part of a long read. Restarts the read on a dedicated thread once it has
+     * too many parts, and cancels it there if the client has disconnected.
      */
     public static void requirePatience(int parts) throws IOException {
-        if (parts <= PATIENCE_PARTS) {
+        if (parts <= MAX_PARTS_ON_SHARED_THREAD) {
             return;
         }
         if (!LongRead.hasOwnThread()) {

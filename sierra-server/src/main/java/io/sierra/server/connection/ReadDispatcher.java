@@ -7,22 +7,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands the reads of one connection to the readers, as many as there should be room for the replies
- * of: a client that does not read its replies must not fill the memory.
+ * Submits one connection's reads to the reader pool, but only as many as the output buffer is
+ * expected to hold. A client that does not consume its replies therefore cannot exhaust memory.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class ReadDispatcher {
-    /** Reads of one connection that may be with the readers at once. */
+    /** Maximum number of concurrently executing reads per connection. */
     private static final int MAX_RUNNING = 32;
 
     private final ReaderPool readers;
-    private final ReadOrder order;
+    private final ReadSequencer sequencer;
     private final Channel channel;
 
-    /** Size of the next page, guessed from the last one. */
+    /** Estimated size of the next page, taken from the previous page. */
     private long expectedPageBytes;
 
-    /** Reads that are handed on together. */
+    /** Reads to submit as one batch. */
     private final List<PendingRead> started = new ArrayList<>(MAX_RUNNING);
 
     private int running;
@@ -32,24 +32,24 @@ final class ReadDispatcher {
     private int unfinishedLists;
     private @Nullable PendingRead next;
 
-    ReadDispatcher(FrontEndOptions options, ReaderPool readers, ReadOrder order, Channel channel) {
+    ReadDispatcher(
+            FrontEndOptions options, ReaderPool readers, ReadSequencer sequencer, Channel channel) {
         this.readers = readers;
-        this.order = order;
+        this.sequencer = sequencer;
         this.channel = channel;
         this.expectedPageBytes = options.pageBytes();
     }
 
-    /** Takes a read that was parsed. */
     void onRead(PendingRead read, long watermark) {
         unfinished++;
         unfinishedLists += read.read() instanceof Read.Listing ? 1 : 0;
         if (read.read().eventId() != null) {
             unfinishedEventReads++;
         }
-        order.onRead(read, watermark);
+        sequencer.onRead(read, watermark);
     }
 
-    /** Hands on reads that may start; returns whether some are done already. */
+    /** Submits the reads that may start. Returns true if a read completed inline. */
     boolean dispatch() {
         try {
             return start();
@@ -61,11 +61,11 @@ final class ReadDispatcher {
         }
     }
 
-    /** Answers reads that may start, or adds them to {@link #started}; whether some are done. */
+    /** Completes startable reads inline or adds them to {@link #started}; true if any completed. */
     private boolean start() {
         boolean done = false;
-        PendingRead read = next == null ? order.pollReady() : next;
-        while (read != null && hasRoomFor(read)) {
+        PendingRead read = next == null ? sequencer.pollReady() : next;
+        while (read != null && hasCapacityFor(read)) {
             running++;
             runningPages += read.read().isPage() ? 1 : 0;
             if (read.error() != null) {
@@ -78,13 +78,12 @@ final class ReadDispatcher {
             } else {
                 started.add(read);
             }
-            read = order.pollReady();
+            read = sequencer.pollReady();
         }
         next = read;
         return done;
     }
 
-    /** Notes that a reader has finished. */
     void onDone(PendingRead read, int replyBytes) {
         running--;
         unfinished--;
@@ -98,28 +97,24 @@ final class ReadDispatcher {
         }
     }
 
-    /**
-     * Whether an EGET is under way. It has no watermark that would hide a later append with a given
-     * id from it.
-     */
+    /** Returns true if an EGET is in flight. It has no watermark to hide later appends. */
     boolean hasEventReads() {
         return unfinishedEventReads > 0;
     }
 
     /**
-     * Whether a read is under way that would see any later append: it is held, see {@link
-     * ReadOrder}, or is a {@link Read.Listing}.
+     * Returns true if an in-flight read would see later appends, because it is waiting for a read
+     * index (see {@link ReadSequencer}) or is a {@link Read.Listing}.
      */
     boolean hasUnboundedReads() {
-        return unfinishedLists > 0 || order.hasHeldReads();
+        return unfinishedLists > 0 || sequencer.hasHeldReads();
     }
 
-    /** Whether a read is under way. */
     boolean hasReads() {
         return unfinished > 0;
     }
 
-    private boolean hasRoomFor(PendingRead read) {
+    private boolean hasCapacityFor(PendingRead read) {
         if (running == MAX_RUNNING || !channel.isWritable()) {
             return false;
         }

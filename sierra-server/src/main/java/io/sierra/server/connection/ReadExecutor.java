@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries reads out, mostly on the reader threads. */
+/** Executes a read on the calling thread and turns exceptions into error replies. */
 final class ReadExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(ReadExecutor.class);
 
@@ -34,7 +34,6 @@ final class ReadExecutor {
     private final int pageBytes;
     private final MemoryBudget memory;
 
-    /** Reads of a node with one of its readers. */
     ReadExecutor(
             Node node,
             EventReader reader,
@@ -48,12 +47,12 @@ final class ReadExecutor {
         this.memory = memory;
     }
 
-    /** A prefetcher for one thread. */
+    /** Creates a prefetcher, which only one thread may use. */
     Prefetcher prefetcher() {
         return new Prefetcher(reader.readAhead());
     }
 
-    /** Fetches the data of several reads at once. */
+    /** Prefetches the data of a batch of reads. */
     static final class Prefetcher {
         private final ReadAhead ahead;
 
@@ -61,7 +60,6 @@ final class ReadExecutor {
             this.ahead = ahead;
         }
 
-        /** Fetches data for reads that will be carried out. */
         void prefetch(List<PendingRead> reads) {
             for (int i = 0; i < reads.size(); i++) {
                 PendingRead read = reads.get(i);
@@ -69,22 +67,22 @@ final class ReadExecutor {
             }
             ahead.fetch();
             for (int i = 0; i < reads.size(); i++) {
-                reads.get(i).giveHint(ahead.hint(i));
+                reads.get(i).setHint(ahead.hint(i));
             }
         }
     }
 
-    /** End of an attempt to carry a read out. */
+    /** The outcome of an attempt to execute a read. */
     enum Outcome {
-        /** The read has its result. */
+        /** The read has a reply or an error. */
         DONE,
-        /** It has to ask another node, or takes long. */
-        ELSEWHERE,
-        /** It has to read the archive. */
-        IN_ARCHIVE
+        /** The read needs another node or takes long, and must be retried on a dedicated thread. */
+        NEEDS_OWN_THREAD,
+        /** The read must be retried on a cold storage thread. */
+        NEEDS_COLD_STORAGE
     }
 
-    /** Gives the read its result. Corruption and the like fail this read and nothing else. */
+    /** Executes a read. A failure, such as corruption, affects only this read. */
     Outcome execute(PendingRead read) {
         Frames out = null;
         try {
@@ -92,14 +90,14 @@ final class ReadExecutor {
             ReadContext context = contextOf(read, longFromBytes);
             out = context.newFrames();
             read.read().answer(context, new RespWriter(out, read.version(), longFromBytes));
-            requireService(read.partitionId());
+            requireOnline(read.partitionId());
             read.succeed(out);
         } catch (ElsewhereException _) {
             release(out);
-            return Outcome.ELSEWHERE;
+            return Outcome.NEEDS_OWN_THREAD;
         } catch (SharedThreads.InArchiveException _) {
             release(out);
-            return Outcome.IN_ARCHIVE;
+            return Outcome.NEEDS_COLD_STORAGE;
         } catch (RefusedException e) {
             release(out);
             read.fail(e.text());
@@ -107,7 +105,7 @@ final class ReadExecutor {
             release(out);
             read.fail("ERR " + e.getMessage());
         } catch (IOException | RuntimeException | Error e) {
-            // Catches an Error, too: whatever a read meets, its client gets an answer.
+            // Also catch Error, so that the client always gets a reply.
             release(out);
             log(read, e);
             read.fail(ErrorReplies.of(failureOf(e)));
@@ -135,12 +133,12 @@ final class ReadExecutor {
                 allocator);
     }
 
-    /** Logs a failure. An {@link IOException} needs no trace: it names the file and its problem. */
+    /** Logs a failure. An {@link IOException} names the file and problem, so it needs no trace. */
     private static void log(PendingRead read, Throwable failure) {
         switch (failure) {
             case PartitionLoadingException _, ListIncompleteException _ -> {}
-            case OlderReleaseException _ -> {} // a refusal, not a failure
-            case OutOfMemoryError _ -> {} // outside of the heap; the client is told
+            case OlderReleaseException _ -> {} // an expected rejection
+            case OutOfMemoryError _ -> {} // out of direct memory; the client gets an error
             case IOException broken ->
                     LOG.warn("{} failed: {}", read.command().name(), broken.toString());
             default -> LOG.warn("{} failed", read.command().name(), failure);
@@ -148,10 +146,10 @@ final class ReadExecutor {
     }
 
     /**
-     * Fails if the partition has gone out of service while the read was waiting: another read may
-     * have met a corrupt index, which then was rebuilt without what is lost.
+     * Fails if the partition went offline while the read was queued: another read may have found a
+     * corrupt index, and the rebuilt index lacks the lost events.
      */
-    private void requireService(int partitionId) throws PartitionFailedException {
+    private void requireOnline(int partitionId) throws PartitionFailedException {
         if (partitionId != Read.ANY_PARTITION
                 && node.failureOf(partitionId)
                         instanceof Failure.PartitionFailed(int id, String reason)) {

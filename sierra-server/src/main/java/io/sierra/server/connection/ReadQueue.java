@@ -5,11 +5,7 @@ import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/**
- * Reads that wait for a reader thread. Bounded; any thread may add and take.
- *
- * @param <T> type of a read
- */
+/** A bounded, thread-safe queue from which reader threads take reads in batches. */
 final class ReadQueue<T> {
     private final int capacity;
     private final int threads;
@@ -18,45 +14,36 @@ final class ReadQueue<T> {
     private final Condition added = lock.newCondition();
     private boolean closed;
 
-    /**
-     * An empty queue.
-     *
-     * @param capacity most reads that wait
-     * @param threads that take reads
-     */
+    /** Creates a queue for up to {@code capacity} reads and {@code threads} consumer threads. */
     ReadQueue(int capacity, int threads) {
         this.capacity = capacity;
         this.threads = threads;
         this.waiting = new ArrayDeque<>(capacity);
     }
 
-    /**
-     * Adds these reads as far as there is room.
-     *
-     * @return how many were added, the first ones
-     */
+    /** Adds the longest prefix of {@code reads} that fits, and returns its length. */
     int offer(List<T> reads) {
         lock.lock();
         try {
-            int room = closed ? 0 : Math.min(reads.size(), capacity - waiting.size());
-            for (int i = 0; i < room; i++) {
+            int accepted = closed ? 0 : Math.min(reads.size(), capacity - waiting.size());
+            for (int i = 0; i < accepted; i++) {
                 waiting.add(reads.get(i));
             }
-            if (room > 0) {
+            if (accepted > 0) {
                 added.signal();
             }
-            return room;
+            return accepted;
         } finally {
             lock.unlock();
         }
     }
 
     /**
-     * Waits for reads and takes a thread's share of those that are there.
+     * Blocks until reads are available, then takes this thread's fair share of them.
      *
-     * @param min reads to take, if there are as many, even if other threads are idle
-     * @param max most reads to take
-     * @param target gets them, oldest first; none if the queue is closed and empty
+     * @param min the number of reads to take, if available, even if other threads are idle
+     * @param max the maximum number of reads to take
+     * @param target receives the reads, oldest first; stays empty if the queue is closed and empty
      */
     void take(int min, int max, List<T> target) {
         lock.lock();
@@ -70,14 +57,13 @@ final class ReadQueue<T> {
                 target.add(waiting.remove());
             }
             if (!waiting.isEmpty() || closed) {
-                added.signal(); // the next thread's share
+                added.signal(); // wake the next thread for the remainder
             }
         } finally {
             lock.unlock();
         }
     }
 
-    /** Number of reads that wait. */
     int size() {
         lock.lock();
         try {
@@ -87,7 +73,7 @@ final class ReadQueue<T> {
         }
     }
 
-    /** Accepts no more reads; threads that find the queue empty end. */
+    /** Rejects further reads, and makes {@link #take} return once the queue is empty. */
     void close() {
         lock.lock();
         try {

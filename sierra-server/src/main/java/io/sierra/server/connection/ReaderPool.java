@@ -10,13 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Threads that may wait for the disk, with a queue that refuses reads when it is full.
+ * The threads that execute reads, which may block on the disk. A full queue rejects reads.
  *
- * <p>A thread takes several reads at once, fetches the memory of all of them together and carries
- * them out one after the other: to wake another thread would take longer than some reads that wait
- * for nothing. If they turn out to wait for the disk, it takes fewer for a while ({@link
- * BatchPace}), so that they wait on all threads. A result is held back for 50 microseconds at most,
- * which is less than a wait for the disk.
+ * <p>A thread takes a batch of reads, prefetches their data, and executes them in sequence, because
+ * waking another thread costs more than several cached reads. If reads hit the disk, {@link
+ * ReadBatchSizer} shrinks the batches, so that all threads wait for the disk in parallel. A result
+ * is delayed by at most 50 microseconds, which is less than a disk access.
  */
 final class ReaderPool implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReaderPool.class);
@@ -24,78 +23,76 @@ final class ReaderPool implements AutoCloseable {
     private static final String FULL =
             "MAILBOXFULL the read queue is full; nothing was done, try again";
 
-    /** Longest time that results are held back while there are more reads in the batch. */
+    /** Maximum time for which results are delayed while the rest of their batch executes. */
     private static final long MAX_HELD_NANOS = 50_000;
 
     private final ReadExecutor executor;
-    private final DistantReads distant;
+    private final SlowReadExecutor slowReads;
     private final MemoryBudget memory;
     private final ReadQueue<PendingRead> queue;
 
-    /** Starts the threads for the reads of a node. */
     ReaderPool(
             Node node, FrontEndOptions options, ByteBufAllocator allocator, MemoryBudget memory) {
         this.executor = new ReadExecutor(node, node.reader().nearby(), options, allocator, memory);
-        this.distant =
-                new DistantReads(
+        this.slowReads =
+                new SlowReadExecutor(
                         options.readerQueueLength(),
                         new ReadExecutor(node, node.reader(), options, allocator, memory),
                         memory);
         this.memory = memory;
         this.queue = new ReadQueue<>(options.readerQueueLength(), options.readerThreads());
-        // Netty's threads: others get no cache of the buffer pool.
+        // Use Netty's thread class, because only those threads get a buffer pool cache.
         var factory = new DefaultThreadFactory("sierra-reader", true);
         for (int i = 0; i < options.readerThreads(); i++) {
             factory.newThread(() -> SharedThreads.run(this::run)).start();
         }
     }
 
-    /** Answers a read at once, on the thread of the caller: one that {@link Read#needsNoReader}. */
+    /** Executes a read on the calling thread. Only for reads with {@link Read#needsNoReader}. */
     void answer(PendingRead read) {
         var _ = executor.execute(read);
     }
 
-    /** Carries reads out, or refuses them; their connections are told in either case. */
+    /** Executes or rejects the reads, and notifies their connections in either case. */
     void submit(List<PendingRead> reads) {
         for (int i = queue.offer(reads); i < reads.size(); i++) {
             PendingRead read = reads.get(i);
-            refuse(read);
+            reject(read);
         }
     }
 
-    /** Refuses a read, since there is nobody to carry it out. */
-    static void refuse(PendingRead read) {
+    /** Fails a read because no capacity is available. */
+    static void reject(PendingRead read) {
         read.fail(FULL);
         CompletionQueue completions = read.connection().completions();
         completions.completed(read);
         completions.flush();
     }
 
-    /** Number of reads that wait for a thread. */
     int queued() {
         return queue.size();
     }
 
-    /** Ends the threads after what has been submitted; does not wait, and interrupts no read. */
+    /** Stops the threads after the submitted reads, without waiting or interrupting. */
     @Override
     public void close() {
         queue.close();
-        distant.close();
+        slowReads.close();
     }
 
     private void run() {
-        List<PendingRead> batch = new ArrayList<>(BatchPace.MAX_BATCH);
+        List<PendingRead> batch = new ArrayList<>(ReadBatchSizer.MAX_BATCH);
         ReadExecutor.Prefetcher prefetcher = executor.prefetcher();
-        BatchPace pace = new BatchPace();
+        ReadBatchSizer sizer = new ReadBatchSizer();
         while (true) {
-            queue.take(pace.minBatch(), BatchPace.MAX_BATCH, batch);
+            queue.take(sizer.minBatch(), ReadBatchSizer.MAX_BATCH, batch);
             if (batch.isEmpty()) {
                 return;
             }
-            if (pace.begin(batch.size())) {
+            if (sizer.begin(batch.size())) {
                 long start = System.nanoTime();
                 prefetcher.prefetch(batch);
-                pace.onFetched(batch.size(), System.nanoTime() - start);
+                sizer.onFetched(batch.size(), System.nanoTime() - start);
             }
             execute(batch);
             batch.clear();
@@ -121,20 +118,20 @@ final class ReaderPool implements AutoCloseable {
         flush(batch, firstHeld, batch.size());
     }
 
-    /** Keeps a defect or a lack of memory from ending the other reads and this thread. */
+    /** Executes a read. A bug or OutOfMemoryError must not affect the thread or other reads. */
     private void execute(PendingRead read) {
         try {
             switch (executor.execute(read)) {
                 case DONE -> read.connection().completions().completed(read);
-                case ELSEWHERE -> distant.submit(read);
-                case IN_ARCHIVE -> distant.submitToArchive(read);
+                case NEEDS_OWN_THREAD -> slowReads.submit(read);
+                case NEEDS_COLD_STORAGE -> slowReads.submitToArchive(read);
             }
         } catch (RuntimeException | Error e) {
             LOG.error("cannot send the reply to {}", read.command().name(), e);
         }
     }
 
-    /** Wakes the event loops of these reads, each once. */
+    /** Wakes the event loops of the given range of reads. */
     private static void flush(List<PendingRead> batch, int from, int to) {
         for (int i = from; i < to; i++) {
             batch.get(i).connection().completions().flush();

@@ -3,19 +3,15 @@ package io.sierra.server.connection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.ErrorReplies;
 
-/** Ends a request with an error reply; nothing was done. */
+/** Rejects a request with an error reply. The request has had no effect. */
 public final class RefusedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final String text;
 
-    /**
-     * Refuses a request.
-     *
-     * @param text of the error reply, which begins with its code
-     */
+    /** Creates a rejection with the given error text, which starts with the error code. */
     public RefusedException(String text) {
-        // Without a stack trace, which nobody reads: the client is told.
+        // A rejection is expected and only reported to the client, so omit the stack trace.
         super(
                 text,
                 /* cause= */ null,
@@ -24,12 +20,10 @@ public final class RefusedException extends RuntimeException {
         this.text = text;
     }
 
-    /** Refuses a request because of a failure. */
     public RefusedException(Failure failure) {
         this(ErrorReplies.of(failure));
     }
 
-    /** Text of the error reply. */
     public String text() {
         return text;
     }

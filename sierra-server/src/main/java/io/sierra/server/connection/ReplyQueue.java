@@ -10,26 +10,26 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies of one connection, which leave in the order of their requests. Replies that are ready
- * when nothing stands before them go straight into the output; others wait in line. Many small
- * replies become one write.
+ * Sends the replies of one connection in request order. A ready reply with no pending predecessor
+ * goes directly into the output buffer, and any other reply is queued. Small replies are coalesced
+ * into one write.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ReplyQueue {
     private static final int FIRST_CAPACITY = 512;
 
-    /** Output that is handed on without waiting for the end of the burst. */
+    /** Output size at which the buffer is written without waiting for the end of the batch. */
     private static final int CHUNK_BYTES = 64 << 10;
 
-    /** Larger encoded replies are handed on as they are instead of being copied. */
+    /** Larger encoded replies are written as they are, instead of being copied to the output. */
     private static final int COPY_LIMIT_BYTES = 8 << 10;
 
     private final Channel channel;
     private final PushFlow pushFlow;
-    private final PiecewiseOutput longOutput;
+    private final ChunkedReplyWriter chunkedWriter;
     private ArrayDeque<PendingReply> waiting = new ArrayDeque<>();
 
-    /** The reply in line that pushes need not wait for; null if there is none. */
+    /** The queued reply that pushes may overtake, or null. */
     private @Nullable PendingReply overtakable;
 
     private @Nullable ByteBuf output;
@@ -37,85 +37,81 @@ public final class ReplyQueue {
     private @Nullable ByteBuf writerTarget;
     private long blockedBytes;
 
-    /** The last block in line as long as it grows, and how much of it has been counted. */
-    private @Nullable ByteBuf growing;
+    /** The last queued buffer while replies are being added to it, and its bytes counted so far. */
+    private @Nullable ByteBuf tailBuffer;
 
-    private int growingCounted;
+    private int tailCountedBytes;
     private long outputBytes;
 
-    /** Memory that the pushes in {@link #output} count for. */
+    /** Flow control bytes charged for the pushes in {@link #output}. */
     private int pushedBytes;
 
-    /**
-     * The replies of a channel.
-     *
-     * @param onRoom called when a long reply has gone, for which others may have waited
-     */
-    ReplyQueue(Channel channel, PushFlow pushFlow, Runnable onRoom) {
+    /** Creates the queue. {@code onStreamed} is called when a streamed reply has been sent. */
+    ReplyQueue(Channel channel, PushFlow pushFlow, Runnable onStreamed) {
         this.channel = channel;
         this.pushFlow = pushFlow;
-        this.longOutput = new PiecewiseOutput(channel, pushFlow, onRoom);
+        this.chunkedWriter = new ChunkedReplyWriter(channel, pushFlow, onStreamed);
     }
 
-    /** Whether nothing waits for a result or for a long reply before it. */
+    /** Returns true if no reply is queued or being streamed. */
     boolean isEmpty() {
-        return waiting.isEmpty() && !longOutput.isBusy();
+        return waiting.isEmpty() && !chunkedWriter.isBusy();
     }
 
-    /** Bytes of replies that wait for earlier ones. */
+    /** Returns the bytes of the replies that are waiting for earlier replies. */
     long blockedBytes() {
-        countGrowth();
+        countTailBytes();
         return blockedBytes;
     }
 
     /**
-     * Bytes of all replies and pushes that are made, handed to the channel or not. Only two values
-     * with no flush in between can be compared.
+     * Returns a running count of the encoded reply and push bytes, sent or not. Two results are
+     * comparable only if no flush happened between them.
      */
-    long madeBytes() {
+    long encodedBytes() {
         ByteBuf current = output;
         return outputBytes + (current == null ? 0 : current.readableBytes()) + blockedBytes();
     }
 
-    /** Bytes handed to the channel since the last call. */
+    /** Returns the bytes written to the channel since the last call. */
     long takeOutputBytes() {
         long bytes = outputBytes;
         outputBytes = 0;
         return bytes;
     }
 
-    /** Adds a reply whose result is still to come, after all so far. */
+    /** Queues a reply whose result is pending. */
     void add(PendingReply reply) {
-        endGrowth();
+        sealTail();
         waiting.add(reply);
     }
 
-    /** Adds a reply that may wait for long: pushes overtake it while it is the last in line. */
+    /** Queues the reply of a blocking read, which pushes overtake while it is last in the queue. */
     void addOvertakable(PendingReply reply) {
         add(reply);
         overtakable = reply;
     }
 
-    /** Writer for a reply that is ready and comes after all so far. */
+    /** Returns the writer for a ready reply, which follows all replies added so far. */
     RespWriter immediate(RespVersion version) {
         return writerFor(immediateTarget(), version);
     }
 
-    /** Adds an encoded reply that is ready, after all so far. */
+    /** Adds an already encoded reply after all replies added so far. */
     void immediate(byte[] reply) {
         immediateTarget().writeBytes(reply);
     }
 
-    /** Writes the replies that are done and have no other before them. */
+    /** Writes the completed replies at the head of the queue. */
     void release() {
         PendingReply first = waiting.peek();
-        while (first != null && first.isDone() && !longOutput.isBusy()) {
+        while (first != null && first.isDone() && !chunkedWriter.isBusy()) {
             waiting.remove();
             if (first == overtakable) {
                 overtakable = null;
             }
             if (waiting.isEmpty()) {
-                endGrowth();
+                sealTail();
             }
             blockedBytes -= first.heldBytes();
             first.writeTo(this);
@@ -124,46 +120,46 @@ public final class ReplyQueue {
     }
 
     /**
-     * Lets a {@link PendingReply} consist of several replies when its turn has come. Some may have
-     * to wait; they come before all that are waiting already.
+     * Expands the {@link PendingReply} that is being written into several replies. Replies that
+     * {@code replies} adds, even pending ones, precede all replies that are already queued.
      */
     public void inPlace(Runnable replies) {
-        countGrowth();
+        countTailBytes();
         ArrayDeque<PendingReply> after = waiting;
-        ByteBuf growingBehind = growing;
-        int countedBehind = growingCounted;
+        ByteBuf savedTail = tailBuffer;
+        int savedCountedBytes = tailCountedBytes;
         waiting = new ArrayDeque<>();
-        growing = null;
+        tailBuffer = null;
         try {
             replies.run();
         } finally {
             if (waiting.isEmpty()) {
                 waiting = after;
-                growing = growingBehind;
-                growingCounted = countedBehind;
+                tailBuffer = savedTail;
+                tailCountedBytes = savedCountedBytes;
             } else if (!after.isEmpty()) {
-                endGrowth();
+                sealTail();
                 waiting.addAll(after);
-                growing = growingBehind;
-                growingCounted = countedBehind;
+                tailBuffer = savedTail;
+                tailCountedBytes = savedCountedBytes;
             }
         }
     }
 
-    /** Writer for a {@link PendingReply} whose turn it is. */
+    /** Returns the writer for the {@link PendingReply} at the head of the queue. */
     public RespWriter writer(RespVersion version) {
         return writerFor(output(), version);
     }
 
-    /** Writes replies that were ready at once; takes the buffer over. */
+    /** Writes a buffer of encoded replies and takes ownership of it. */
     void block(ByteBuf bytes) {
         frames(bytes);
     }
 
-    /** Writes a reply that is encoded already; takes it over. */
+    /** Writes an encoded reply and takes ownership of it. */
     void frames(Frames encoded) {
         if (encoded.hasLongValues()) {
-            sendInPieces(encoded, () -> {});
+            sendInChunks(encoded, () -> {});
         } else {
             frames(encoded.bytes());
         }
@@ -174,7 +170,7 @@ public final class ReplyQueue {
             output().writeBytes(encoded);
             encoded.release();
         } else {
-            handOn();
+            writeOutput();
             write(encoded);
         }
     }
@@ -185,16 +181,16 @@ public final class ReplyQueue {
     }
 
     /**
-     * Adds pushes and takes them over. They go out after the replies to all commands that were
-     * taken in before, so the reply to an append comes before the push of its event. They overtake
-     * only a poll, which may wait for long and is always the last in line.
+     * Adds pushes and takes ownership of them. Pushes follow the replies to all earlier commands,
+     * so the reply to an append precedes the push of its event. They overtake only a blocking read,
+     * which is always last in the queue.
      */
     void push(PushBlock pushes) {
         PendingReply last = mayOvertakeLast() ? waiting.pollLast() : null;
         if (isEmpty()) {
             writePush(pushes);
         } else {
-            endGrowth();
+            sealTail();
             blockedBytes += pushes.heldBytes();
             waiting.add(pushes);
         }
@@ -207,11 +203,11 @@ public final class ReplyQueue {
         return overtakable != null && waiting.peekLast() == overtakable;
     }
 
-    /** Writes pushes whose turn it is. */
+    /** Writes pushes that have reached the head of the queue. */
     void writePush(PushBlock pushes) {
         int heldBytes = pushes.heldBytes();
         if (pushes.frames().hasLongValues()) {
-            sendInPieces(pushes.frames(), () -> pushFlow.onGone(heldBytes));
+            sendInChunks(pushes.frames(), () -> pushFlow.onSentOrDiscarded(heldBytes));
             return;
         }
         ByteBuf bytes = pushes.frames().bytes();
@@ -220,37 +216,36 @@ public final class ReplyQueue {
             bytes.release();
             pushedBytes += heldBytes;
         } else {
-            handOn();
+            writeOutput();
             outputBytes += bytes.readableBytes();
-            channel.write(bytes).addListener(_ -> pushFlow.onGone(heldBytes));
+            channel.write(bytes).addListener(_ -> pushFlow.onSentOrDiscarded(heldBytes));
         }
     }
 
-    private void sendInPieces(Frames encoded, Runnable whenTaken) {
-        handOn();
+    private void sendInChunks(Frames encoded, Runnable whenWritten) {
+        writeOutput();
         outputBytes += encoded.lengthBytes();
-        longOutput.send(encoded, whenTaken);
+        chunkedWriter.send(encoded, whenWritten);
     }
 
-    /** Hands everything that is ready to the network. */
     void flush() {
-        handOn();
+        writeOutput();
         channel.flush();
     }
 
-    /** Releases everything, since the connection is gone. */
+    /** Releases all buffers after the connection has closed. */
     void discard() {
-        longOutput.discard();
+        chunkedWriter.discard();
         waiting.forEach(PendingReply::discard);
         waiting.clear();
         overtakable = null;
-        growing = null;
+        tailBuffer = null;
         blockedBytes = 0;
         ByteBuf unsent = output;
         if (unsent != null) {
             unsent.release();
             forgetOutput();
-            pushFlow.onGone(pushedBytes);
+            pushFlow.onSentOrDiscarded(pushedBytes);
             pushedBytes = 0;
         }
     }
@@ -259,33 +254,33 @@ public final class ReplyQueue {
         if (isEmpty()) {
             return output();
         }
-        if (waiting.peekLast() instanceof ReplyBlock(ByteBuf bytes)) {
+        if (waiting.peekLast() instanceof BufferedReplies(ByteBuf bytes)) {
             return bytes;
         }
         ByteBuf block = channel.alloc().buffer(FIRST_CAPACITY);
-        waiting.add(new ReplyBlock(block));
-        growing = block;
-        growingCounted = 0;
+        waiting.add(new BufferedReplies(block));
+        tailBuffer = block;
+        tailCountedBytes = 0;
         return block;
     }
 
-    private void endGrowth() {
-        countGrowth();
-        growing = null;
+    private void sealTail() {
+        countTailBytes();
+        tailBuffer = null;
     }
 
-    private void countGrowth() {
-        ByteBuf block = growing;
+    private void countTailBytes() {
+        ByteBuf block = tailBuffer;
         if (block != null) {
-            blockedBytes += block.readableBytes() - growingCounted;
-            growingCounted = block.readableBytes();
+            blockedBytes += block.readableBytes() - tailCountedBytes;
+            tailCountedBytes = block.readableBytes();
         }
     }
 
     private ByteBuf output() {
         ByteBuf current = output;
         if (current != null && current.readableBytes() >= CHUNK_BYTES) {
-            handOn();
+            writeOutput();
             current = null;
         }
         if (current == null) {
@@ -295,7 +290,7 @@ public final class ReplyQueue {
         return current;
     }
 
-    @SuppressWarnings("ReferenceEquality") // a writer is bound to one buffer, whatever is in it
+    @SuppressWarnings("ReferenceEquality") // a writer is bound to one buffer instance
     private RespWriter writerFor(ByteBuf target, RespVersion version) {
         RespWriter known = writer;
         if (known == null || writerTarget != target || known.version() != version) {
@@ -306,7 +301,7 @@ public final class ReplyQueue {
         return known;
     }
 
-    private void handOn() {
+    private void writeOutput() {
         ByteBuf ready = output;
         if (ready != null) {
             forgetOutput();
@@ -314,7 +309,7 @@ public final class ReplyQueue {
         }
     }
 
-    /** Writes bytes. A failure closes the channel, which is noticed there. */
+    /** Writes to the channel. A failed write closes the channel, so the future can be ignored. */
     @SuppressWarnings("FutureReturnValueIgnored")
     private void write(ByteBuf bytes) {
         outputBytes += bytes.readableBytes();
@@ -323,7 +318,7 @@ public final class ReplyQueue {
             channel.write(bytes, channel.voidPromise());
         } else {
             pushedBytes = 0;
-            channel.write(bytes).addListener(_ -> pushFlow.onGone(pushed));
+            channel.write(bytes).addListener(_ -> pushFlow.onSentOrDiscarded(pushed));
         }
     }
 

@@ -11,21 +11,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A client's request, parsed and checked. Whatever stands between a command and its result, such as
- * transactions, rights and the order of replies, handles these four kinds and knows no single
- * command.
+ * A parsed and validated client request. Transactions, authorization and reply ordering deal only
+ * with these four kinds of request, never with individual commands.
  */
 public sealed interface Request permits Request.Now, Request.Append, Request.Follow, Read {
-    /** Ids of the streams that it names, as {@code COMMAND GETKEYS} tells them. */
+    /** Returns the ids of the request's streams, as {@code COMMAND GETKEYS} reports them. */
     default List<StreamId> streams() {
         return List.of();
     }
 
     /**
-     * Answered by the event loop, or by work that it begins.
+     * A request that runs on the event loop, where it may start asynchronous work.
      *
      * @param answer writes the reply
-     * @param mustWait whether earlier requests of the connection have to be answered first
+     * @param mustWait returns true while earlier requests of the connection must finish first
      */
     record Now(Runnable answer, BooleanSupplier mustWait) implements Request {
         /** A request that need not wait. */
@@ -34,9 +33,9 @@ public sealed interface Request permits Request.Now, Request.Append, Request.Fol
         }
     }
 
-    /** Appends events, all or nothing. A part of a transaction may be a mere condition. */
+    /** An atomic append. Within a transaction, it may consist of only a version check. */
     record Append(Command.Write write, AppendReply reply) implements Request {
-        /** An append that is answered as EAPPEND and EMAPPEND are. */
+        /** Creates an append with the reply format of EAPPEND and EMAPPEND. */
         public Append(Command.Write write) {
             this(write, AppendReply.OF_EVENTS);
         }
@@ -51,10 +50,10 @@ public sealed interface Request permits Request.Now, Request.Append, Request.Fol
     }
 
     /**
-     * Follows events, perhaps from LATEST on. That position is found when the request begins: after
-     * all earlier appends and reads of the connection, and before its later ones.
+     * A subscription, blocking read or other request that starts after all earlier appends and
+     * reads of the connection and before later ones. LATEST is resolved at that point.
      *
-     * @param latest partitions that are followed from LATEST on
+     * @param latest the partitions that are read from LATEST
      */
     record Follow(List<StreamId> streams, Supplier<IntStream> latest, Runnable begin)
             implements Request {}

@@ -5,61 +5,56 @@ import io.sierra.server.resp.Arguments;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out the requests of one client, and keeps what they leave behind, such as subscriptions.
- * Used by the client's event loop.
+ * Executes the requests of one client and holds the state that outlives them, such as
+ * subscriptions. Confined to the client's event loop.
  */
 public interface RequestHandler {
-    /** Carries a request out, hands it on, or keeps it until it may go. */
+    /** Executes a request, submits it to another thread, or defers it. */
     void handle(Arguments request);
 
-    /** Whether no further request may be handled before an earlier one has gone on. */
+    /** Returns true if an unfinished request blocks further requests. */
     boolean isWaiting();
 
-    /**
-     * Goes on with the request that others wait for, if that is possible; returns whether it is.
-     */
+    /** Tries to resume the blocking request, and returns true if it made progress. */
     boolean retry();
 
-    /** Whether a request is kept that has no reply in line yet. */
+    /** Returns true if a request is deferred and has no placeholder in the reply queue yet. */
     boolean keepsRequest();
 
-    /** Whether another thread works on such a request, which may have an effect by now. */
+    /**
+     * Returns true if another thread is working on the deferred request, which may have effects.
+     */
     default boolean isWorking() {
         return false;
     }
 
-    /** Forgets such a request; returns whether there was one. */
+    /** Discards the deferred request, and returns true if there was one. */
     boolean dropRequest();
 
-    /** Answers a request that waits for events with those that are there. */
+    /** Makes a blocked read reply now with the events that are available. */
     void endWait();
 
-    /** Whether a PING gets no other answer than PONG, and at once. */
+    /** Returns true if the connection may answer PING with PONG without calling this handler. */
     boolean answersPings();
 
-    /** Memory of what earlier requests have left behind, roughly. */
+    /** Returns the approximate memory used by the client's state, in bytes. */
     long heldBytes();
 
     /**
-     * Ends everything that requests have begun.
+     * Ends all subscriptions and waiting requests.
      *
-     * @param reason for the client; null if nobody is left to be told
+     * @param reason the error to send, or null if the client has disconnected
      */
     void end(@Nullable Failure reason);
 
-    /**
-     * Ends what was begun with rights that have changed.
-     *
-     * @param isGone whether the client's user was deleted
-     */
-    void onChangedRights(boolean isGone);
+    /** Ends work authorized under permissions that have changed, or whose user was deleted. */
+    void onChangedRights(boolean isUserDeleted);
 
-    /** Makes the handlers of all clients. */
+    /** Creates the request handler of each connection. */
     interface Factory {
-        /** The handler of a new connection. */
         RequestHandler handlerOf(ClientConnection connection, FrontEnd frontEnd);
 
-        /** The command that connections answer by themselves. */
+        /** Returns the PING command, which connections answer on a fast path. */
         KnownCommand ping();
 
         /** Called every second by one thread. */

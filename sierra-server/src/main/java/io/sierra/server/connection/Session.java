@@ -6,79 +6,79 @@ import io.sierra.storage.concurrent.Published;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** State of a client's session. {@code CLIENT LIST} on other event loops reads it too. */
+/** The state of a client's session. {@code CLIENT LIST} also reads it from other event loops. */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class Session {
     private static final String RUST_LIBRARY = "redis-rs";
 
-    /** {@link #queuedCommands} outside of a transaction. */
+    /** The value of {@link #queuedCommands} outside a transaction. */
     public static final int NO_TRANSACTION = -1;
 
     private final DefaultProtocol defaultProtocol;
     private final long id;
     private final long startedAtNanos = System.nanoTime();
     private boolean negotiated;
-    @Published private volatile Greeting greeting;
-    @Published private volatile Mode mode = new Mode(0, 0, NO_TRANSACTION);
+    @Published private volatile ClientIdentity identity;
+    @Published private volatile SessionMode mode = new SessionMode(0, 0, NO_TRANSACTION);
     @Published private volatile @Nullable KnownCommand lastCommand;
     @Published private volatile long activeAtNanos = startedAtNanos;
 
-    /** What the client has said of itself. */
-    private record Greeting(
+    /** The values that the client set with HELLO and CLIENT. */
+    private record ClientIdentity(
             RespVersion version, String name, String libraryName, String libraryVersion) {}
 
-    /** What its earlier commands have left for the next ones. */
-    private record Mode(int channels, int patterns, int queuedCommands) {}
+    /** The client's pub/sub and transaction state. */
+    private record SessionMode(int channels, int patterns, int queuedCommands) {}
 
     Session(long id, DefaultProtocol defaultProtocol) {
         this.id = id;
         this.defaultProtocol = defaultProtocol;
-        this.greeting = new Greeting(initialVersion(), "", "", "");
+        this.identity = new ClientIdentity(initialVersion(), "", "", "");
     }
 
-    /** Number of the connection; counts from 1, never used twice. */
+    /** Returns the connection id. Ids start at 1 and are never reused. */
     public long id() {
         return id;
     }
 
     public RespVersion version() {
-        return greeting.version();
+        return identity.version();
     }
 
-    /** Sets the version that the client has named in HELLO. */
+    /** Sets the protocol version that the client requested with HELLO. */
     public void negotiate(RespVersion wanted) {
         negotiated = true;
-        greeting = new Greeting(wanted, name(), libraryName(), libraryVersion());
+        identity = new ClientIdentity(wanted, name(), libraryName(), libraryVersion());
     }
 
     public String name() {
-        return greeting.name();
+        return identity.name();
     }
 
     public void name(String newName) {
-        greeting = new Greeting(version(), newName, libraryName(), libraryVersion());
+        identity = new ClientIdentity(version(), newName, libraryName(), libraryVersion());
     }
 
     public String libraryName() {
-        return greeting.libraryName();
+        return identity.libraryName();
     }
 
-    /** Sets the library. SierraDB's Rust client sends no HELLO and needs maps all the same. */
+    /** Sets the library name. SierraDB's Rust client needs RESP3 maps but sends no HELLO. */
     public void libraryName(String newName) {
         boolean needsMaps =
                 !negotiated
                         && defaultProtocol == DefaultProtocol.AUTO
                         && newName.equals(RUST_LIBRARY);
         RespVersion version = needsMaps ? RespVersion.RESP3 : version();
-        greeting = new Greeting(version, name(), newName, libraryVersion());
+        identity = new ClientIdentity(version, name(), newName, libraryVersion());
     }
 
     public String libraryVersion() {
-        return greeting.libraryVersion();
+        return identity.libraryVersion();
     }
 
     public void libraryVersion(String newVersion) {
-        greeting = new Greeting(version(), name(), libraryName(), newVersion);
+        identity = new ClientIdentity(version(), name(), libraryName(), newVersion);
     }
 
     public String lastCommand() {
@@ -90,7 +90,7 @@ public final class Session {
         activeAtNanos = nowNanos;
     }
 
-    /** Time at which the client has last sent something, of {@link System#nanoTime}. */
+    /** Returns the {@link System#nanoTime} of the client's last input. */
     public long activeAtNanos() {
         return activeAtNanos;
     }
@@ -99,14 +99,14 @@ public final class Session {
         lastCommand = command;
     }
 
-    /** Sets how many channels and patterns the client listens to. */
+    /** Sets the numbers of subscribed channels and patterns. */
     public void listensTo(int newChannels, int newPatterns) {
-        mode = new Mode(newChannels, newPatterns, queuedCommands());
+        mode = new SessionMode(newChannels, newPatterns, queuedCommands());
     }
 
-    /** Whether the client has channels or patterns. */
+    /** Returns true if the client is subscribed to a channel or pattern. */
     public boolean listens() {
-        Mode now = mode;
+        SessionMode now = mode;
         return now.channels() + now.patterns() > 0;
     }
 
@@ -118,9 +118,9 @@ public final class Session {
         return mode.patterns();
     }
 
-    /** Sets how many commands wait for EXEC. */
+    /** Sets the number of commands queued for EXEC. */
     public void queues(int commands) {
-        mode = new Mode(channels(), patterns(), commands);
+        mode = new SessionMode(channels(), patterns(), commands);
     }
 
     public int queuedCommands() {
@@ -138,7 +138,7 @@ public final class Session {
     /** Resets the session, as RESET does. */
     public void reset() {
         negotiated = false;
-        greeting = new Greeting(RespVersion.RESP2, "", libraryName(), libraryVersion());
+        identity = new ClientIdentity(RespVersion.RESP2, "", libraryName(), libraryVersion());
     }
 
     private RespVersion initialVersion() {

@@ -6,13 +6,13 @@ import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Address for clients that connect by TLS.
+ * The endpoint for TLS clients.
  *
- * @param isOnly whether there is no other address
- * @param context shown to the clients; closed with the listener
+ * @param isOnly true if the server has no plaintext endpoint
+ * @param context the server's certificates; closed with the listener
  */
 public record TlsEntrance(InetSocketAddress address, boolean isOnly, TlsContext context) {
-    /** Why a client may not come in without TLS, as an error; null if it may. */
+    /** Returns the error for a client that may not connect without TLS, or else null. */
     @Nullable String refusalWithout(@Nullable SocketAddress client) {
         if (!isOnly) {
             return null;

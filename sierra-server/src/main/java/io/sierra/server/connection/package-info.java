@@ -1,13 +1,13 @@
 /**
- * Connections of clients: order, limits and back-pressure. Knows no single command.
+ * Client connections: pipelining, limits and back-pressure, independent of individual commands.
+ * Start with {@link ClientConnection}, which {@link ConnectionAcceptor} creates for each socket.
  *
- * <p>{@link ConnectionAcceptor} makes a {@link ClientConnection} of each socket. Its {@link
- * RequestHandler} turns the client's words into {@linkplain Request requests}. Appends go to
- * buckets and reads to the {@link ReaderPool}. Results of other threads come back through the
- * {@link CompletionQueue}, and the {@link ReplyQueue} puts them in the order of the requests.
+ * <p>A {@link RequestHandler} parses the client's commands into {@linkplain Request requests}.
+ * Appends go to buckets, and reads to the {@link ReaderPool}. Results return through the {@link
+ * CompletionQueue}, and the {@link ReplyQueue} sends them in request order.
  *
- * <p>The cost of a client is bounded by {@link InFlight} and {@link UnsentOutput} for a connection,
- * and by the {@link MemoryBudget} for all.
+ * <p>{@link InFlightLimiter} and {@link OutputBufferMonitor} bound the memory of one connection,
+ * and the {@link MemoryBudget} bounds the total.
  */
 @NullMarked
 package io.sierra.server.connection;

@@ -15,20 +15,20 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Meaning of a cluster's status for its users. */
+/** Derives health indicators, such as leaderless partitions, from one node's cluster status. */
 public record ClusterHealth(ClusterStatus status) {
-    /** Limit per hour, on average. Restarts of the nodes one by one cause fewer changes. */
-    private static final int MANY_LEADER_CHANGES = 10;
+    /** Average leader changes per hour that count as flapping. A rolling restart causes fewer. */
+    private static final int FLAPPING_CHANGES_PER_HOUR = 10;
 
-    /** Limit of harmless differences. Clocks that are set by the network differ by much less. */
-    private static final long MOST_CLOCK_MILLIS = 1_000;
+    /** The largest acceptable clock skew. Clocks synchronized by NTP differ by much less. */
+    private static final long MAX_CLOCK_SKEW_MILLIS = 1_000;
 
-    /** Whether every partition takes appends, as far as the node that was asked knows. */
+    /** Returns true if every partition accepts appends, as far as the reporting node knows. */
     public boolean isServing() {
         return status.waitsFor().isEmpty() && withoutLeader().isEmpty();
     }
 
-    /** The state in one word. */
+    /** Returns the value of INFO's {@code cluster_state}. */
     String state() {
         if (!status.waitsFor().isEmpty()) {
             return "waiting";
@@ -36,42 +36,42 @@ public record ClusterHealth(ClusterStatus status) {
         if (!isServing()) {
             return "incomplete";
         }
-        boolean isWhole =
+        boolean isHealthy =
                 status.conflicts().isEmpty() && status.nodes().stream().allMatch(Member::takesPart);
-        return isWhole ? "ok" : "degraded";
+        return isHealthy ? "ok" : "degraded";
     }
 
-    /** Partitions that this node leads; none if it is down. */
+    /** Returns the partitions that a node leads, which is none if the node is down. */
     public List<Partition> ledBy(int node) {
         boolean isUp = nodesUp().contains(node);
         return partitions(partition -> isUp && partition.leader() == node);
     }
 
-    /** Partitions that take no appends until they have a leader that is up. */
+    /** Returns the partitions that reject appends because they have no live leader. */
     public List<Partition> withoutLeader() {
         Set<Integer> up = nodesUp();
         return partitions(partition -> !up.contains(partition.leader()));
     }
 
-    /** Partitions that cannot have a leader until another of their nodes is up. */
+    /** Returns the partitions that cannot elect a leader because they have no quorum. */
     public List<Partition> withoutMajority() {
-        return withoutMajority(/* more= */ 0);
+        return withoutMajority(/* extraFailures= */ 0);
     }
 
-    /** Partitions that take no appends if one more of their nodes goes down. */
+    /** Returns the partitions that would lose their quorum if one more node failed. */
     public List<Partition> withoutSpareNode() {
-        return withoutMajority(/* more= */ 1);
+        return withoutMajority(/* extraFailures= */ 1);
     }
 
-    private List<Partition> withoutMajority(int more) {
+    private List<Partition> withoutMajority(int extraFailures) {
         Set<Integer> up = nodesUp();
         return partitions(partition -> {
-            long present = partition.voters().stream().filter(up::contains).count() - more;
+            long present = partition.voters().stream().filter(up::contains).count() - extraFailures;
             return !partition.voters().isEmpty() && 2 * present <= partition.voters().size();
         });
     }
 
-    /** Partitions that have fewer copies than they should, as while a single node grows. */
+    /** Returns the under-replicated partitions, as while a single node grows into a cluster. */
     public List<Partition> withFewCopies() {
         return partitions(partition -> {
             int copies = partition.voters().size();
@@ -79,7 +79,7 @@ public record ClusterHealth(ClusterStatus status) {
         });
     }
 
-    /** Partitions that are not on their wanted nodes. */
+    /** Returns the partitions whose voters differ from their target placement. */
     public List<Partition> toMove() {
         return partitions(partition ->
                 !partition.wanted().isEmpty()
@@ -87,7 +87,7 @@ public record ClusterHealth(ClusterStatus status) {
                         && !Set.copyOf(partition.wanted()).equals(Set.copyOf(partition.voters())));
     }
 
-    /** Nodes that have to join before partitions move; all nodes that are up wait for them. */
+    /** Returns the nodes that must join before partitions move to the agreed new cluster size. */
     public List<Integer> awaited() {
         Set<Integer> up = nodesUp();
         List<Integer> counts =
@@ -104,17 +104,17 @@ public record ClusterHealth(ClusterStatus status) {
                         .toList();
     }
 
-    /** Nodes that speak an older protocol than others. */
+    /** Returns the nodes whose protocol version is older than the newest in the cluster. */
     public List<Member> outdated() {
-        List<Member> telling =
+        List<Member> reporting =
                 status.nodes().stream()
                         .filter(member -> member.isUp() && member.protocol() > 0)
                         .toList();
-        int newest = telling.stream().mapToInt(Member::protocol).max().orElse(0);
-        return telling.stream().filter(member -> member.protocol() < newest).toList();
+        int newest = reporting.stream().mapToInt(Member::protocol).max().orElse(0);
+        return reporting.stream().filter(member -> member.protocol() < newest).toList();
     }
 
-    /** Nodes configured with other counts than those by which partitions are placed. */
+    /** Returns the nodes whose configured node count or replication factor is not the cluster's. */
     public List<Member> different() {
         return status.nodes().stream()
                 .filter(member ->
@@ -126,7 +126,7 @@ public record ClusterHealth(ClusterStatus status) {
                 .toList();
     }
 
-    /** Nodes that are up but have no partition, and are to have none. */
+    /** Returns the live nodes beyond the cluster size that no longer hold any partition. */
     public List<Member> unused() {
         Set<Integer> used =
                 status.partitions().stream()
@@ -141,7 +141,7 @@ public record ClusterHealth(ClusterStatus status) {
                 .toList();
     }
 
-    /** Nodes with nearly full disks; they get no partition that other nodes can keep. */
+    /** Returns the nodes that are due to receive partitions but are low on disk space. */
     public List<Member> crowded() {
         Set<Integer> wanted =
                 toMove().stream()
@@ -150,16 +150,16 @@ public record ClusterHealth(ClusterStatus status) {
                                         .filter(node -> !partition.voters().contains(node)))
                         .collect(Collectors.toSet());
         return status.nodes().stream()
-                .filter(member -> member.isUp() && roomOf(member).isScarce())
+                .filter(member -> member.isUp() && diskSpaceOf(member).isScarce())
                 .filter(member -> wanted.contains(member.index()))
                 .toList();
     }
 
-    private static Hello.Room roomOf(Member member) {
+    private static Hello.Room diskSpaceOf(Member member) {
         return new Hello.Room(member.usableBytes(), member.totalBytes());
     }
 
-    /** Whether all partitions take appends and are placed as they should be. */
+    /** Returns true if all partitions accept appends and have their target placement. */
     public boolean isSettled() {
         return isServing()
                 && toMove().isEmpty()
@@ -168,8 +168,8 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /**
-     * Nodes whose clocks differ from the others, with the milliseconds that they are ahead. The
-     * majority counts as right, and of two clocks the slower one.
+     * Returns the nodes with clock skew, and by how many milliseconds each is ahead. The reference
+     * is the median clock, or the slower of the two middle clocks.
      */
     public SortedMap<Integer, Long> wrongClocks() {
         SortedMap<Integer, Long> ahead = new TreeMap<>();
@@ -181,14 +181,14 @@ public record ClusterHealth(ClusterStatus status) {
         }
         List<Long> sorted = ahead.values().stream().sorted().toList();
         if (!sorted.isEmpty()) {
-            long right = sorted.get((sorted.size() - 1) / 2);
-            ahead.replaceAll((_, millis) -> millis - right);
-            ahead.values().removeIf(millis -> Math.abs(millis) <= MOST_CLOCK_MILLIS);
+            long median = sorted.get((sorted.size() - 1) / 2);
+            ahead.replaceAll((_, millis) -> millis - median);
+            ahead.values().removeIf(millis -> Math.abs(millis) <= MAX_CLOCK_SKEW_MILLIS);
         }
         return ahead;
     }
 
-    /** Nodes that are up and take part. */
+    /** Returns the nodes that are up and take part in replication. */
     public Set<Integer> nodesUp() {
         return status.nodes().stream()
                 .filter(Member::takesPart)
@@ -196,20 +196,21 @@ public record ClusterHealth(ClusterStatus status) {
                 .collect(Collectors.toSet());
     }
 
-    /** Partitions whose leader keeps changing. */
+    /** Returns the partitions whose leadership is flapping. */
     public List<Partition> restless(long nowMillis) {
         long upMillis = nowMillis - status.nodes().get(status.nodeIndex()).upSinceMillis();
         long hours = Math.max(1, TimeUnit.MILLISECONDS.toHours(upMillis));
-        return partitions(partition -> partition.leaderChanges() >= MANY_LEADER_CHANGES * hours);
+        return partitions(
+                partition -> partition.leaderChanges() >= FLAPPING_CHANGES_PER_HOUR * hours);
     }
 
-    /** The worst problem of each partition that needs attention, by partition id. */
+    /** Returns the most severe problem of each unhealthy partition, by partition id. */
     Map<Integer, String> problems(long nowMillis) {
         Map<Integer, String> problems = new HashMap<>();
-        restless(nowMillis).forEach(one -> problems.put(one.id(), "leader keeps changing"));
-        withFewCopies().forEach(one -> problems.put(one.id(), "too few copies"));
-        withoutLeader().forEach(one -> problems.put(one.id(), "no leader"));
-        withoutMajority().forEach(one -> problems.put(one.id(), "no majority of its nodes up"));
+        restless(nowMillis).forEach(p -> problems.put(p.id(), "leader keeps changing"));
+        withFewCopies().forEach(p -> problems.put(p.id(), "too few copies"));
+        withoutLeader().forEach(p -> problems.put(p.id(), "no leader"));
+        withoutMajority().forEach(p -> problems.put(p.id(), "no majority of its nodes up"));
         return problems;
     }
 

@@ -14,29 +14,29 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writer and parser of the section {@code Cluster}. */
+/** Writes and parses the {@code Cluster} section of {@code INFO}. */
 public final class ClusterInfo {
     private static final String ENABLED = "cluster_enabled";
     private static final String THIS_NODE = "cluster_this_node";
     private static final String REPLICATION_FACTOR = "cluster_replication_factor";
 
-    /** Begins unlike the names of nodes and partitions, or old tools would take it for one. */
+    /** Must not start with "cluster_node_" or "cluster_partition_", which old tools match. */
     private static final String SIZE = "cluster_size";
 
     private static final String WAITS_FOR = "cluster_waits_for";
     private static final String NODE = "cluster_node_";
 
-    /** Has a line of its own, since a refusal is a sentence. */
+    /** A node's rejection reason is free text, so it gets a separate line. */
     private static final String REFUSAL = "cluster_refusal_";
 
-    /** Milliseconds ahead of the clocks of the others. */
+    /** The value is how many milliseconds the node's clock is ahead. */
     private static final String WRONG_CLOCK = "cluster_wrong_clock_";
 
     private static final String PARTITION = "cluster_partition_";
     private static final String CONFLICT = "cluster_conflict_";
 
-    /** Separator of node indexes; a comma separates fields. */
-    private static final String AND = "+";
+    /** Separates node indexes, because a comma already separates fields. */
+    private static final String INDEX_SEPARATOR = "+";
 
     private final Node node;
 
@@ -45,11 +45,11 @@ public final class ClusterInfo {
     }
 
     /**
-     * Writes all but the partitions. The marks of a Redis Cluster ({@code redis_mode}, {@code
-     * HELLO}) say that this is none, since each node answers everything.
+     * Writes everything except the partitions. Like {@code redis_mode} and {@code HELLO}, it
+     * reports that this is not a Redis Cluster, because every node accepts every command.
      */
     void summary(InfoWriter out) {
-        out.field(ENABLED, 0); // at 1, clients would ask for the slots of a Redis Cluster
+        out.field(ENABLED, 0); // with 1, clients would request Redis Cluster slots
         ClusterStatus status = node.clusterStatus();
         if (status == null) {
             return;
@@ -81,7 +81,7 @@ public final class ClusterInfo {
                 .forEach(member -> out.field(REFUSAL + member.index(), member.refusal()));
     }
 
-    /** Writes a line for each partition; there may be thousands. */
+    /** Writes one line per partition, of which there may be thousands. */
     void partitions(InfoWriter out) {
         ClusterStatus status = node.clusterStatus();
         if (status != null) {
@@ -150,15 +150,15 @@ public final class ClusterInfo {
     }
 
     private static String indexes(List<Integer> nodes) {
-        return nodes.stream().map(String::valueOf).collect(Collectors.joining(AND));
+        return nodes.stream().map(String::valueOf).collect(Collectors.joining(INDEX_SEPARATOR));
     }
 
     /**
-     * Reads the status of the cluster that a node has reported.
+     * Parses the cluster status that a node reported.
      *
-     * @param text of the section, partitions included
-     * @return empty if the node is alone
-     * @throws IllegalArgumentException if the text is something else
+     * @param text the {@code Cluster} section, including the partitions
+     * @return the status, or empty for a standalone node
+     * @throws IllegalArgumentException if the text is not a valid section
      */
     public static Optional<ClusterStatus> parse(String text) {
         Fields section = Fields.of(text.lines(), ':');
@@ -230,10 +230,10 @@ public final class ClusterInfo {
                 fields.number("leader_changes"));
     }
 
-    /** Values by name, in the order in which they were written. */
+    /** Parsed name-value pairs, in their original order. */
     private record Fields(Map<String, String> values) {
 
-        /** Leaves out texts without a value, like headings. */
+        /** Parses pairs, skipping any text without the separator, such as headings. */
         static Fields of(Stream<String> texts, char separator) {
             Map<String, String> values = new LinkedHashMap<>();
             texts.forEach(text -> {
@@ -257,12 +257,14 @@ public final class ClusterInfo {
             return Long.parseLong(text(name));
         }
 
-        /** 0 if an older version does not tell it. */
+        /**
+         * Returns the number, or 0 if the field is absent because the node runs an older release.
+         */
         long numberIfAny(String name) {
             return values.containsKey(name) ? number(name) : 0;
         }
 
-        /** Null if it is not known. */
+        /** Returns the number, or null if the field is absent or empty. */
         @Nullable Long numberOrNull(String name) {
             return values.getOrDefault(name, "").isEmpty() ? null : (Long) number(name);
         }

@@ -3,10 +3,10 @@ package io.sierra.server.info;
 import io.sierra.storage.concurrent.DurationCounts;
 
 /**
- * Outcomes of the calls of a command.
+ * The call statistics of one command.
  *
- * @param durations of the calls that were carried out
- * @param failed how many of these were answered by an error
- * @param rejected how many calls were not carried out because of their form
+ * @param durations the latencies of the executed calls
+ * @param failed the number of executed calls that returned an error
+ * @param rejected the number of calls that were rejected before execution
  */
 public record CommandCounts(DurationCounts durations, long failed, long rejected) {}

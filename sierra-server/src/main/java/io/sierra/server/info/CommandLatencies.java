@@ -3,10 +3,10 @@ package io.sierra.server.info;
 import java.util.SequencedMap;
 
 /**
- * Durations of a command.
+ * The cumulative latency histogram of one command.
  *
- * @param calls how often it was carried out
- * @param upToMicros number of calls by the microseconds that they did not exceed; these limits are
- *     powers of two, without those that add no call
+ * @param calls the number of executed calls
+ * @param upToMicros the number of calls at or below each bound in microseconds; the bounds are
+ *     powers of two, and empty buckets are omitted
  */
 public record CommandLatencies(long calls, SequencedMap<Long, Long> upToMicros) {}

@@ -42,7 +42,7 @@ final class CommandMetrics {
         counters.setRelease(counter, counters.getPlain(counter) + amount);
     }
 
-    /** Sums over the event loops. */
+    /** A command's counters, summed over all event loops. */
     static final class Totals {
         long calls;
         long nanos;

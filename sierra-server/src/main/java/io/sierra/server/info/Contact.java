@@ -3,14 +3,14 @@ package io.sierra.server.info;
 import io.sierra.cluster.ClusterStatus.Member;
 
 /**
- * Address at which a command asks a node.
+ * The address at which a command-line tool contacts a node.
  *
- * @param address empty if the node was never seen
- * @param obstacle why the node cannot be asked in the command's protocol; empty if it can
+ * @param address empty if the node has never been seen
+ * @param obstacle why the node cannot be reached with the tool's TLS setting, or empty
  */
 public record Contact(String address, String obstacle) {
 
-    /** Contact of a command that speaks no TLS. */
+    /** Returns the contact for a tool that does not use TLS. */
     public static Contact plain(Member node) {
         boolean isTls =
                 !node.tlsAddress().isEmpty() && node.tlsAddress().equals(node.clientAddress());
@@ -19,10 +19,10 @@ public record Contact(String address, String obstacle) {
     }
 
     /**
-     * Contact of a command that speaks nothing but TLS.
+     * Returns the contact for a tool that uses TLS.
      *
-     * @param areClientAddressesTls whether the nodes give their TLS addresses as those for clients,
-     *     which is all that older releases tell
+     * @param areClientAddressesTls true if the nodes' client addresses accept TLS, which is the
+     *     fallback for older releases that report no TLS address
      */
     public static Contact byTls(Member node, boolean areClientAddressesTls) {
         if (areClientAddressesTls && !node.release().tellsTlsAddress()) {

@@ -7,22 +7,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Confirmed events of all partitions as a counter, from which rates are made. After a start a node
- * knows less than it did: partitions are loading, on other nodes, or still to be copied. What it
- * then learns would look like appends, so there is no number until each partition's end is known.
+ * A monotonic counter of the committed events in all partitions, from which rates are computed.
+ * After a restart, partitions may be loading, remote or catching up, which would look like a burst
+ * of appends. The counter therefore has no value until the end of every partition is known.
  */
 public final class EventCounter {
     private static final long UNKNOWN = -1;
 
     private final Node node;
 
-    /** Highest end that was seen, by partition id. */
+    /** The highest end sequence seen, by partition id. */
     private final AtomicLongArray ends;
 
-    /** Partitions whose leaders have been asked and not answered. */
-    private final Set<Integer> asked = ConcurrentHashMap.newKeySet();
+    /** The partitions with a read index request in flight. */
+    private final Set<Integer> pendingRequests = ConcurrentHashMap.newKeySet();
 
-    /** Counts the events of a node's store. */
     public EventCounter(Node node) {
         this.node = node;
         this.ends = new AtomicLongArray(node.partitioning().partitionCount());
@@ -31,13 +30,13 @@ public final class EventCounter {
         }
     }
 
-    /** The number, which never falls; empty while some end is being asked for. Never blocks. */
+    /** Returns the count, or empty while the end of any partition is unknown. Never blocks. */
     public OptionalLong count() {
         long sum = 0;
         boolean isComplete = true;
         for (int id = 0; id < ends.length(); id++) {
             if (ends.get(id) == UNKNOWN) {
-                ask(id);
+                requestReadIndex(id);
             }
             if (ends.get(id) == UNKNOWN) {
                 isComplete = false;
@@ -48,15 +47,15 @@ public final class EventCounter {
         return isComplete ? OptionalLong.of(sum) : OptionalLong.empty();
     }
 
-    private void ask(int partitionId) {
-        if (node.failureOf(partitionId) == null && asked.add(partitionId)) {
+    private void requestReadIndex(int partitionId) {
+        if (node.failureOf(partitionId) == null && pendingRequests.add(partitionId)) {
             node.readIndex(
                     partitionId,
                     (end, failure) -> {
                         if (failure == null) {
                             raise(partitionId, end);
                         }
-                        asked.remove(partitionId);
+                        pendingRequests.remove(partitionId);
                     });
         }
     }

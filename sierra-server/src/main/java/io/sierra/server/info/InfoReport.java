@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The text of {@code INFO} in the shape and under the names that monitoring tools look for. */
+/** Builds the reply to {@code INFO}, with the format and field names that Redis tools expect. */
 public final class InfoReport {
     private static final Set<String> EVERYTHING = Set.of("all", "everything");
     private static final String DEFAULT = "default";
@@ -18,17 +18,16 @@ public final class InfoReport {
 
     private final List<Section> sections = new ArrayList<>();
     private final Node node;
-    private final StreamCount streams;
+    private final StreamCountCache streams;
     private final StoreInfo store;
     private final RecentTraffic recent;
     private final UntrimmedStreams untrimmed = new UntrimmedStreams();
 
-    /** A report about a server with these facts and counts over this node. */
     public InfoReport(ServerFacts facts, ServerMetrics metrics, Node node) {
         this.node = node;
         RuntimeInfo runtime = new RuntimeInfo(facts);
         TrafficInfo traffic = new TrafficInfo(facts, metrics, node);
-        streams = new StreamCount(node.partitioning(), node.reader());
+        streams = new StreamCountCache(node.partitioning(), node.reader());
         store = new StoreInfo(facts, node, streams);
         ClusterInfo cluster = new ClusterInfo(node);
         recent = new RecentTraffic(metrics, node);
@@ -51,19 +50,15 @@ public final class InfoReport {
     }
 
     /**
-     * Text of the sections with these names, in any case. No name means {@code default}; {@code
-     * all} and {@code everything} mean all sections; unknown names add nothing.
+     * Returns the text of the named sections, ignoring case and unknown names. An empty collection
+     * means {@code default}, and {@code all} or {@code everything} selects all sections.
      */
     public String text(Collection<String> names) {
-        return text(names, /* tellsStreams= */ true);
+        return text(names, /* includeStreamCount= */ true);
     }
 
-    /**
-     * The same.
-     *
-     * @param tellsStreams whether to tell how many streams there are
-     */
-    public String text(Collection<String> names, boolean tellsStreams) {
+    /** Returns the text of the named sections, with the stream count only if requested. */
+    public String text(Collection<String> names, boolean includeStreamCount) {
         List<String> wanted = wanted(names);
         InfoWriter out = new InfoWriter();
         String title = "";
@@ -73,7 +68,7 @@ public final class InfoReport {
                     out.section(section.title);
                     title = section.title;
                 }
-                if (tellsStreams || !title.equals(KEYSPACE)) {
+                if (includeStreamCount || !title.equals(KEYSPACE)) {
                     section.body.accept(out);
                 }
             }
@@ -82,11 +77,11 @@ public final class InfoReport {
     }
 
     /**
-     * Finds values that are not known at once, for a report with these sections.
+     * Asynchronously refreshes the expensive values that the named sections need.
      *
-     * @param then is called when {@link #text} may be; on any thread
+     * @param onReady called, on any thread, when {@link #text} may be called
      */
-    public void prepare(Collection<String> names, Runnable then) {
+    public void prepare(Collection<String> names, Runnable onReady) {
         boolean isNeeded =
                 sections.stream()
                         .filter(s -> s.isAmong(wanted(names)))
@@ -94,9 +89,9 @@ public final class InfoReport {
                                 s.title.equals(KEYSPACE)
                                         || (s.title.equals(PERSISTENCE) && store.mayHaveExpired()));
         if (isNeeded) {
-            streams.refresh(then);
+            streams.refresh(onReady);
         } else {
-            then.run();
+            onReady.run();
         }
     }
 
@@ -106,22 +101,19 @@ public final class InfoReport {
                 : names.stream().map(n -> n.toLowerCase(Locale.ROOT)).toList();
     }
 
-    /**
-     * Does the slow work of the first report: loads the platform's management and begins to watch
-     * the garbage collector.
-     */
+    /** Loads the JVM's management classes, which is slow, and starts tracking GC pauses. */
     public void warmUp() {
-        GcPauses.ofThisProcess();
+        GcPauseMonitor.ofThisProcess();
         text(EVERYTHING);
         streams.refresh(() -> {});
     }
 
-    /** Counts the streams that clients want trimmed in vain. */
+    /** Returns the counter of the XADD trim options that were ignored. */
     public UntrimmedStreams untrimmed() {
         return untrimmed;
     }
 
-    /** Updates the last hour. Called by one thread every {@value RecentTraffic#SECONDS} seconds. */
+    /** Samples the traffic. Called by one thread every {@value RecentTraffic#SECONDS} seconds. */
     public void onTick() {
         recent.onTick();
     }
@@ -130,7 +122,7 @@ public final class InfoReport {
         sections.add(new Section(title, byDefault, body));
     }
 
-    /** A section. Some titles have a second one, which may not be shown by default. */
+    /** A section of the report. Several parts can share a title and differ in their default. */
     private record Section(String title, boolean byDefault, Consumer<InfoWriter> body) {
         boolean isAmong(List<String> names) {
             return names.contains(title.toLowerCase(Locale.ROOT))

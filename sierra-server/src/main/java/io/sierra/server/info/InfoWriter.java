@@ -1,6 +1,6 @@
 package io.sierra.server.info;
 
-/** Text of {@code INFO}: sections of {@code name:value} lines, a blank line between sections. */
+/** Formats {@code INFO} text: sections of {@code name:value} lines, separated by blank lines. */
 final class InfoWriter {
     private static final String LINE_END = "\r\n";
 
@@ -17,7 +17,7 @@ final class InfoWriter {
         text.append(name).append(':').append(value).append(LINE_END);
     }
 
-    /** Writes a field. Line ends in the value become blanks, since readers split text by lines. */
+    /** Writes a field, replacing line breaks with spaces because parsers split on lines. */
     void field(String name, String value) {
         String line = value.replace('\r', ' ').replace('\n', ' ');
         text.append(name).append(':').append(line).append(LINE_END);

@@ -8,38 +8,34 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Number of confirmed entries that each node lacks. Nodes report the same in their heartbeats, as
- * of a moment ago.
+ * Computes replication lag: the number of committed log entries that each node lacks. Heartbeats
+ * report the same value with a short delay.
  */
 public final class Lag {
     private Lag() {}
 
-    /**
-     * The lag by index of the node.
-     *
-     * @param answers status of the cluster from each node, with the state of its own logs
-     */
-    public static Map<Integer, Long> of(Collection<ClusterStatus> answers) {
-        Map<Integer, Long> confirmed = confirmed(answers);
+    /** Returns the lag by node index, given the cluster status that each node reported. */
+    public static Map<Integer, Long> of(Collection<ClusterStatus> reports) {
+        Map<Integer, Long> confirmed = confirmed(reports);
         Map<Integer, Long> lag = new TreeMap<>();
-        for (ClusterStatus answer : answers) {
+        for (ClusterStatus report : reports) {
             long missing = 0;
-            for (Partition partition : answer.partitions()) {
-                if (partition.lastIndex() >= 0) { // otherwise the node is to have none of it
+            for (Partition partition : report.partitions()) {
+                if (partition.lastIndex() >= 0) { // negative if the node has no replica
                     long last = confirmed.getOrDefault(partition.id(), 0L);
                     missing += Math.max(0, last - partition.lastIndex());
                 }
             }
-            lag.put(answer.nodeIndex(), missing);
+            lag.put(report.nodeIndex(), missing);
         }
         return lag;
     }
 
-    /** Index of the last entry that any node knows to be confirmed, by partition id. */
-    public static Map<Integer, Long> confirmed(Collection<ClusterStatus> answers) {
+    /** Returns the highest commit index that any node reported, by partition id. */
+    public static Map<Integer, Long> confirmed(Collection<ClusterStatus> reports) {
         Map<Integer, Long> confirmed = new HashMap<>();
-        for (ClusterStatus answer : answers) {
-            answer.partitions()
+        for (ClusterStatus report : reports) {
+            report.partitions()
                     .forEach(p -> confirmed.merge(p.id(), p.confirmedIndex(), Math::max));
         }
         return confirmed;

@@ -7,15 +7,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Counts of durations in buckets that grow with the duration: {@value #SUB_BUCKETS} to each power
- * of two, so a value is known to 1 part in {@value #SUB_BUCKETS}. One thread records, any thread
- * reads counts that may lag a little; recording takes no lock and no memory.
+ * A log-linear histogram of durations, with {@value #SUB_BUCKETS} buckets per power of two. One
+ * thread records, without locking or allocating. Any thread may read slightly stale counts.
  */
 public final class LatencyHistogram {
     private static final int SUB_BUCKET_BITS = 5;
     private static final int SUB_BUCKETS = 1 << SUB_BUCKET_BITS;
 
-    /** 2^40 nanoseconds are 18 minutes; longer durations count as that. */
+    /** Durations are capped just below 2^41 nanoseconds, about 37 minutes. */
     private static final int LARGEST_EXPONENT = 40;
 
     private static final long LARGEST_NANOS = (1L << (LARGEST_EXPONENT + 1)) - 1;
@@ -24,12 +23,12 @@ public final class LatencyHistogram {
 
     private final AtomicLongArray counts = new AtomicLongArray(BUCKETS);
 
-    /** Counts one duration. Called by one thread only. */
+    /** Records one duration. Only one thread may record. */
     public void record(long nanos) {
         record(nanos, 1);
     }
 
-    /** Counts a duration that occurred {@code count} times. Called by one thread only. */
+    /** Records a duration that occurred {@code count} times. Only one thread may record. */
     public void record(long nanos, int count) {
         int bucket = bucketOf(nanos);
         counts.setRelease(bucket, counts.getPlain(bucket) + count);
@@ -42,16 +41,13 @@ public final class LatencyHistogram {
         }
     }
 
-    /** Zeros for {@link #addTo}. */
+    /** Returns an empty array of bucket totals. */
     static long[] newTotals() {
         return new long[BUCKETS];
     }
 
     /**
-     * The duration that {@code fraction} of those in {@code totals} did not exceed, in nanoseconds;
-     * 0 if there are none.
-     *
-     * @param fraction 0 (exclusive) to 1
+     * Returns the percentile {@code fraction} (0 to 1] in nanoseconds, or 0 if there is no data.
      */
     static long percentileNanos(long[] totals, double fraction) {
         long all = 0;
@@ -86,11 +82,7 @@ public final class LatencyHistogram {
         return upTo;
     }
 
-    /**
-     * The same counts in fewer buckets.
-     *
-     * @param totalNanos all durations together
-     */
+    /** Converts bucket totals to the coarser buckets of {@link DurationCounts}. */
     static DurationCounts durations(long[] totals, long totalNanos) {
         DurationCounts durations = new DurationCounts();
         for (int bucket = 0; bucket < BUCKETS; bucket++) {

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counters of one event loop. Only that loop writes; {@code INFO} sums the loops up. A command is
- * known by its index in the list of names that {@link ServerMetrics} was given.
+ * The counters of one event loop. Only that loop writes them, and {@code INFO} sums all loops. A
+ * command is identified by its index in the name list of {@link ServerMetrics}.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class LoopMetrics {
@@ -24,23 +24,19 @@ public final class LoopMetrics {
         byCommand = new AtomicReferenceArray<>(commandCount);
     }
 
-    /**
-     * Counts a command that was carried out.
-     *
-     * @param failed whether its reply is an error
-     */
+    /** Counts an executed command. {@code failed} is true if its reply is an error. */
     public void onFinished(int command, long nanos, boolean failed) {
         add(COMMANDS, 1);
         metricsOf(command).onFinished(nanos, failed);
     }
 
-    /** Counts {@code count} successful calls of a command that took this time each. */
+    /** Counts {@code count} successful calls of a command that took {@code nanosEach} each. */
     public void onFinished(int command, int count, long nanosEach) {
         add(COMMANDS, count);
         metricsOf(command).onFinished(count, nanosEach);
     }
 
-    /** Counts a command that was not carried out because of its form. */
+    /** Counts a command that was rejected before execution. */
     public void onRejected(int command) {
         add(COMMANDS, 1);
         metricsOf(command).onRejected();
@@ -50,17 +46,14 @@ public final class LoopMetrics {
         add(COMMANDS, 1);
     }
 
-    /** Counts received bytes. */
     public void onInput(long bytes) {
         add(INPUT_BYTES, bytes);
     }
 
-    /** Counts bytes that are on their way out. */
     public void onOutput(long bytes) {
         add(OUTPUT_BYTES, bytes);
     }
 
-    /** Counts events that subscriptions have sent. */
     public void onPushed(int events) {
         add(PUSHED_EVENTS, events);
     }

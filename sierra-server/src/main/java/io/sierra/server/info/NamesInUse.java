@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
-/** Names that connections use, each with the number of its users. Any thread. */
+/** Counts the connections that are subscribed to each channel or pattern. Thread-safe. */
 public final class NamesInUse {
     private final ConcurrentMap<ByteBuffer, Integer> users = new ConcurrentHashMap<>();
 
     NamesInUse() {}
 
-    /** Adds a connection that uses the name; the bytes are kept and must not change. */
+    /** Adds a subscriber. The buffer is retained and must not be modified. */
     public void add(ByteBuffer name) {
         users.merge(name, 1, Integer::sum);
     }
 
-    /** Removes a connection that had added the name. */
+    /** Removes a subscriber that was added before. */
     public void remove(ByteBuffer name) {
         users.computeIfPresent(name, (_, count) -> count == 1 ? null : count - 1);
     }
@@ -25,7 +25,7 @@ public final class NamesInUse {
         return List.copyOf(users.keySet());
     }
 
-    /** How many connections use a name. */
+    /** Returns the number of subscribers of a name. */
     public int usersOf(ByteBuffer name) {
         return users.getOrDefault(name, 0);
     }

@@ -11,22 +11,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether any one node of a cluster may be restarted while the others take all appends.
+ * The readiness of a cluster for the next step of a rolling restart: whether any one node can stop
+ * while all partitions keep accepting appends.
  *
- * @param reason why not; empty if it may
+ * @param reason why a restart is not safe, or empty if it is
  */
 public record NextRestart(Answer answer, String reason) {
-    /** A partition with fewer copies needs each of them for a majority. */
-    private static final int FEWEST_COPIES = 3;
+    /** With fewer replicas, a quorum needs every replica. */
+    private static final int MIN_REPLICAS = 3;
 
     public enum Answer {
         READY("ready"),
         WAIT("wait"),
-        /** Wait for a node that lags: it may catch up in a moment. */
+        /** A node is lagging, but may catch up soon. */
         LAGS("wait"),
-        /** Waiting does not help: partitions take no appends without one of their nodes. */
+        /** Waiting will not help: with so few replicas, any restart interrupts appends. */
         INTERRUPTS("interrupts"),
-        /** Waiting does not help either: a node cannot be asked in the protocol of the command. */
+        /** Waiting will not help: a node cannot be reached with the tool's TLS setting. */
         UNKNOWN("unknown");
 
         private final String word;
@@ -35,17 +36,17 @@ public record NextRestart(Answer answer, String reason) {
             this.word = word;
         }
 
-        /** The first word of the line that reports the answer. */
+        /** Returns the keyword that starts the status line. */
         public String word() {
             return word;
         }
     }
 
-    /** The answer of one node, which knows the lag of the others from their heartbeats. */
+    /** Evaluates readiness from one node's status, using the lag that heartbeats report. */
     public static NextRestart seenBy(ClusterStatus status) {
-        NextRestart never = withoutAsking(status);
-        if (never != null) {
-            return never;
+        NextRestart decided = decideLocally(status);
+        if (decided != null) {
+            return decided;
         }
         String obstacle = obstacleSeenBy(status);
         if (!obstacle.isEmpty()) {
@@ -64,12 +65,12 @@ public record NextRestart(Answer answer, String reason) {
     }
 
     /**
-     * The answer from the status that several nodes report.
+     * Evaluates readiness from the status reports of several nodes.
      *
-     * @param before first reports: a node that has all entries confirmed then keeps up
-     * @param now current reports, perhaps the same; it begins with the node that was asked first
-     * @param unwritable nodes whose disks take no entries
-     * @param contacts where the nodes were asked
+     * @param before earlier reports; a node is caught up if it has all entries committed in them
+     * @param now current reports, possibly the same; the first is from the node contacted first
+     * @param unwritable the nodes that cannot write to their disks
+     * @param contacts returns the address at which a node was contacted
      */
     public static NextRestart of(
             List<ClusterStatus> before,
@@ -80,9 +81,9 @@ public record NextRestart(Answer answer, String reason) {
     }
 
     /**
-     * The same, if some nodes responded but rejected the request.
+     * Evaluates readiness when some nodes rejected the status request.
      *
-     * @param rejections the error that each of these nodes returned
+     * @param rejections the error that each of those nodes returned
      */
     public static NextRestart of(
             List<ClusterStatus> before,
@@ -90,16 +91,16 @@ public record NextRestart(Answer answer, String reason) {
             Set<Integer> unwritable,
             Function<ClusterStatus.Member, Contact> contacts,
             Map<Integer, String> rejections) {
-        ClusterStatus asked = now.getFirst();
-        NextRestart never = withoutAsking(asked);
-        if (never != null) {
-            return never;
+        ClusterStatus firstReport = now.getFirst();
+        NextRestart decided = decideLocally(firstReport);
+        if (decided != null) {
+            return decided;
         }
         Map<Integer, ClusterStatus> answers = new HashMap<>();
         now.forEach(answer -> answers.put(answer.nodeIndex(), answer));
         Set<Integer> voters = new TreeSet<>();
-        asked.partitions().forEach(partition -> voters.addAll(partition.voters()));
-        Set<Integer> up = new ClusterHealth(asked).nodesUp();
+        firstReport.partitions().forEach(partition -> voters.addAll(partition.voters()));
+        Set<Integer> up = new ClusterHealth(firstReport).nodesUp();
         for (int node : voters) {
             ClusterStatus answer = answers.get(node);
             if (answer != null) {
@@ -112,7 +113,7 @@ public record NextRestart(Answer answer, String reason) {
                         Answer.WAIT,
                         "node %d rejected the request: %s".formatted(node, rejections.get(node)));
             } else if (up.contains(node)) {
-                Contact contact = contacts.apply(asked.nodes().get(node));
+                Contact contact = contacts.apply(firstReport.nodes().get(node));
                 return contact.obstacle().isEmpty()
                         ? new NextRestart(
                                 Answer.WAIT,
@@ -125,15 +126,15 @@ public record NextRestart(Answer answer, String reason) {
                         Answer.WAIT, "node %d cannot write to its disk".formatted(node));
             }
         }
-        return lagOf(before, asked, answers);
+        return lagOf(before, firstReport, answers);
     }
 
-    /** The answer that no other node can change; null if there is none. */
-    private static @Nullable NextRestart withoutAsking(ClusterStatus asked) {
-        if (!asked.waitsFor().isEmpty()) {
+    /** Returns the result if one node's status is enough to determine it, or else null. */
+    private static @Nullable NextRestart decideLocally(ClusterStatus firstReport) {
+        if (!firstReport.waitsFor().isEmpty()) {
             return new NextRestart(Answer.WAIT, "the cluster has not formed yet");
         }
-        return asked.replicationFactor() < FEWEST_COPIES
+        return firstReport.replicationFactor() < MIN_REPLICAS
                 ? new NextRestart(
                         Answer.INTERRUPTS,
                         "with fewer than 3 replicas, partitions reject appends while a node is"
@@ -167,15 +168,17 @@ public record NextRestart(Answer answer, String reason) {
     }
 
     private static NextRestart lagOf(
-            List<ClusterStatus> before, ClusterStatus asked, Map<Integer, ClusterStatus> answers) {
+            List<ClusterStatus> before,
+            ClusterStatus firstReport,
+            Map<Integer, ClusterStatus> answers) {
         Map<Integer, Long> confirmed = Lag.confirmed(before);
-        for (Partition partition : asked.partitions()) {
+        for (Partition partition : firstReport.partitions()) {
             for (int node : partition.voters()) {
                 ClusterStatus answer = answers.get(node);
                 if (answer != null) {
-                    Partition copy = answer.partitions().get(partition.id());
-                    // Entries not known to be confirmed may be left from an earlier leader.
-                    long copied = Math.min(copy.lastIndex(), copy.confirmedIndex());
+                    Partition replica = answer.partitions().get(partition.id());
+                    // Uncommitted entries may be left over from an earlier leader.
+                    long copied = Math.min(replica.lastIndex(), replica.confirmedIndex());
                     if (copied < confirmed.getOrDefault(partition.id(), 0L)) {
                         return new NextRestart(Answer.LAGS, "node %d lags".formatted(node));
                     }
@@ -185,7 +188,7 @@ public record NextRestart(Answer answer, String reason) {
         return new NextRestart(Answer.READY, "");
     }
 
-    /** A line for people, and for programs that look for the word. */
+    /** Returns the status line, whose keyword scripts match on. */
     @Override
     public String toString() {
         return "restart: " + inWords();

@@ -12,15 +12,15 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * Section {@code Lasthour}: rates and times of the last hour, a value for every {@value #SECONDS}
- * seconds, so that past load can still be seen.
+ * The {@code Lasthour} section of {@code INFO}: rates and latencies of the past hour, sampled every
+ * {@value #SECONDS} seconds.
  */
 public final class RecentTraffic {
-    /** Time between two values. */
+    /** The sampling interval. */
     public static final int SECONDS = 10;
 
     private static final int MAX_VALUES = (int) TimeUnit.HOURS.toSeconds(1) / SECONDS;
-    private static final double SLOWEST_LEFT_OUT = 0.99;
+    private static final double PERCENTILE = 0.99;
     private static final List<String> APPENDS = List.of("eappend", "emappend");
     private static final List<String> READS = List.of("eget", "escan", "epscan");
 
@@ -32,13 +32,13 @@ public final class RecentTraffic {
     /** Rates per second and latencies between two ticks. */
     private record Sample(long events, long commands, long appendMicros, long readMicros) {}
 
-    /** Totals at a tick. */
+    /** The cumulative counters at one tick. */
     private record Counts(OptionalLong events, long commands, long[] appends, long[] reads) {}
 
     RecentTraffic(ServerMetrics metrics, Node node) {
         this.metrics = metrics;
         this.events = new EventCounter(node);
-        // A cluster has no leaders yet that could be asked.
+        // At startup a cluster has no leaders to ask for the event count.
         this.before = count(node.seesLatest() ? events.count() : OptionalLong.empty());
     }
 
@@ -63,7 +63,7 @@ public final class RecentTraffic {
         return sum;
     }
 
-    /** Adds a value. Called by one thread every {@value #SECONDS} seconds. */
+    /** Takes a sample. Called by one thread every {@value #SECONDS} seconds. */
     void onTick() {
         Counts now = count(events.count());
         long appended =
@@ -72,22 +72,23 @@ public final class RecentTraffic {
                 new Sample(
                         appended / SECONDS,
                         Math.max(0, now.commands - before.commands) / SECONDS,
-                        slowestMicros(before.appends, now.appends),
-                        slowestMicros(before.reads, now.reads)));
+                        p99Micros(before.appends, now.appends),
+                        p99Micros(before.reads, now.reads)));
         if (samples.size() > MAX_VALUES) {
             samples.remove();
         }
         before = now;
     }
 
-    /** Longest time of all but the slowest calls. CONFIG RESETSTAT makes differences negative. */
-    private static long slowestMicros(long[] before, long[] now) {
+    /**
+     * Returns the p99 between two ticks. Clamps the negative differences after CONFIG RESETSTAT.
+     */
+    private static long p99Micros(long[] before, long[] now) {
         long[] between = LatencyHistogram.newTotals();
         for (int i = 0; i < between.length; i++) {
             between[i] = Math.max(0, now[i] - before[i]);
         }
-        return TimeUnit.NANOSECONDS.toMicros(
-                LatencyHistogram.percentileNanos(between, SLOWEST_LEFT_OUT));
+        return TimeUnit.NANOSECONDS.toMicros(LatencyHistogram.percentileNanos(between, PERCENTILE));
     }
 
     void lastHour(InfoWriter out) {

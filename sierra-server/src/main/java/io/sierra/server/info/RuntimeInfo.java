@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Sections about the process: {@code Server}, {@code Memory} and {@code CPU}. */
+/** Writes the {@code Server}, {@code Memory} and {@code CPU} sections of {@code INFO}. */
 final class RuntimeInfo {
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+) kB");
@@ -74,7 +74,7 @@ final class RuntimeInfo {
             out.field("gc_" + name + "_collections", collector.getCollectionCount());
             out.field("gc_" + name + "_millis", collector.getCollectionTime());
         }
-        out.field("gc_longest_pause_millis", GcPauses.ofThisProcess().longestMillis());
+        out.field("gc_longest_pause_millis", GcPauseMonitor.ofThisProcess().longestMillis());
     }
 
     void cpu(InfoWriter out) {
@@ -112,7 +112,7 @@ final class RuntimeInfo {
                 .sum();
     }
 
-    /** Resident memory of the process as the kernel reports it, or else {@code otherwise}. */
+    /** Returns the resident set size from the kernel, or {@code otherwise} if it is unavailable. */
     private static long residentBytes(long otherwise) {
         try {
             Matcher line = RESIDENT.matcher(Files.readString(STATUS));

@@ -5,12 +5,12 @@ import java.util.HexFormat;
 import java.util.function.IntSupplier;
 
 /**
- * Facts that do not change while the server runs.
+ * Properties of the server that are constant while it runs.
  *
- * @param runId 40 hex digits, new at each start
- * @param tcpPort where clients connect, known once the server listens
- * @param ioModel how sockets are served: {@code epoll} or {@code nio}
- * @param startedAtNanos of {@link System#nanoTime}
+ * @param runId 40 random hex digits, regenerated at each startup
+ * @param tcpPort supplies the client port once the server is listening
+ * @param ioModel the network transport, {@code epoll} or {@code nio}
+ * @param startedAtNanos the {@link System#nanoTime} at startup
  */
 public record ServerFacts(
         String runId,
@@ -18,15 +18,15 @@ public record ServerFacts(
         int maxConnections,
         String ioModel,
         long startedAtNanos) {
-    /** Version of Redis whose behaviour clients may count on; some of them ask for it. */
+    /** The Redis version that the server reports, because some clients check it. */
     public static final String REDIS_VERSION = "7.2.4";
 
-    /** Version of SierraDB whose clients work here unmodified. */
+    /** The version of the Rust SierraDB server whose clients work unmodified with this server. */
     public static final String WIRE_VERSION = "0.3.1";
 
     private static final int RUN_ID_BYTES = 20;
 
-    /** Facts of a server that starts now. */
+    /** Creates the properties of a server that is starting now. */
     public static ServerFacts ofStart(IntSupplier tcpPort, int maxConnections, String ioModel) {
         byte[] runId = new byte[RUN_ID_BYTES];
         new SecureRandom().nextBytes(runId);
@@ -38,7 +38,7 @@ public record ServerFacts(
                 System.nanoTime());
     }
 
-    /** This project's own version, or {@code dev} if it does not run from its jar. */
+    /** Returns this server's version, or {@code dev} if it is not running from its jar. */
     public static String productVersion() {
         String version = ServerFacts.class.getPackage().getImplementationVersion();
         return version == null ? "dev" : version;

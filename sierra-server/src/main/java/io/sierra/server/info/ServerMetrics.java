@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
-/** Counters of the server: connections, errors, and through its event loops commands and bytes. */
+/** The server's connection and error counters, and the totals of its per-event-loop counters. */
 public final class ServerMetrics {
     private static final int LONGEST_ERROR_CODE = 32;
 
@@ -24,11 +24,7 @@ public final class ServerMetrics {
     @Published private volatile long commandsPerSecond;
     private long commandsAtLastTick;
 
-    /**
-     * Creates counters at zero.
-     *
-     * @param commandNames in lower case; a command is known by its index in this list
-     */
+    /** Creates the counters. Commands are identified by their index in the lower-case name list. */
     public ServerMetrics(List<String> commandNames, int loopCount) {
         this.commandNames = List.copyOf(commandNames);
         this.loops =
@@ -37,12 +33,11 @@ public final class ServerMetrics {
                         .toList();
     }
 
-    /** Counters of event loop number {@code index}. */
     public LoopMetrics loop(int index) {
         return loops.get(index);
     }
 
-    /** Counts a new connection, unless {@code limit} are open already; returns whether it did. */
+    /** Counts a new connection. Returns false if {@code limit} connections are already open. */
     public boolean tryConnect(int limit) {
         accepted.increment();
         if (connected.incrementAndGet() <= limit) {
@@ -53,17 +48,17 @@ public final class ServerMetrics {
         return false;
     }
 
-    /** Subtracts a closed connection that {@link #tryConnect} had let in. */
+    /** Counts the closing of a connection that {@link #tryConnect} admitted. */
     public void onDisconnected() {
         connected.decrementAndGet();
     }
 
-    /** Number of open connections. */
+    /** Returns the number of open connections. */
     public int connected() {
         return connected.get();
     }
 
-    /** Counts an error that went to a client; its text begins with the code. */
+    /** Counts an error reply by its code, which is the first word of the text. */
     public void onError(String text) {
         int space = text.indexOf(' ');
         String code = space < 0 ? text : text.substring(0, space);
@@ -72,12 +67,12 @@ public final class ServerMetrics {
         }
     }
 
-    /** Channels that clients listen to. */
+    /** Returns the channels that clients are subscribed to. */
     public NamesInUse channels() {
         return channels;
     }
 
-    /** Patterns of channels that clients listen to. */
+    /** Returns the patterns that clients are subscribed to. */
     public NamesInUse patterns() {
         return patterns;
     }
@@ -89,23 +84,23 @@ public final class ServerMetrics {
         commandsAtLastTick = now;
     }
 
-    /** Forgets what was counted by command and by error code: {@code CONFIG RESETSTAT}. */
+    /** Resets the per-command and per-error counters, for {@code CONFIG RESETSTAT}. */
     public void reset() {
         loops.forEach(LoopMetrics::reset);
         errors.clear();
     }
 
-    /** Connections since the start, refused ones included. */
+    /** Returns the number of connections since startup, including rejected connections. */
     public long accepted() {
         return accepted.sum();
     }
 
-    /** Connections that were refused because there were too many. */
+    /** Returns the number of connections rejected because of the connection limit. */
     public long refused() {
         return refused.sum();
     }
 
-    /** Commands since the start, unknown ones included. */
+    /** Returns the number of commands since startup, including unknown commands. */
     public long commands() {
         return loops.stream().mapToLong(LoopMetrics::commands).sum();
     }
@@ -114,29 +109,26 @@ public final class ServerMetrics {
         return commandsPerSecond;
     }
 
-    /** Bytes that clients have sent. */
     public long inputBytes() {
         return loops.stream().mapToLong(LoopMetrics::inputBytes).sum();
     }
 
-    /** Bytes that went to clients. */
     public long outputBytes() {
         return loops.stream().mapToLong(LoopMetrics::outputBytes).sum();
     }
 
-    /** Events that subscriptions have sent. */
     public long pushedEvents() {
         return loops.stream().mapToLong(LoopMetrics::pushedEvents).sum();
     }
 
-    /** Counts by error code. */
+    /** Returns the number of error replies by error code. */
     public Map<String, Long> errors() {
         Map<String, Long> counts = new TreeMap<>();
         errors.forEach((code, count) -> counts.put(code, count.sum()));
         return counts;
     }
 
-    /** Durations of the commands that were carried out, by name. */
+    /** Returns the latency histogram of each executed command, by name. */
     public Map<String, CommandLatencies> latencies() {
         Map<String, CommandLatencies> latencies = new TreeMap<>();
         commandTotals()
@@ -152,7 +144,7 @@ public final class ServerMetrics {
         return latencies;
     }
 
-    /** Outcomes of the commands that were used, by name. */
+    /** Returns the call statistics of each command that was used, by name. */
     public Map<String, CommandCounts> commandCounts() {
         Map<String, CommandCounts> counts = new TreeMap<>();
         commandTotals()
@@ -166,7 +158,7 @@ public final class ServerMetrics {
         return counts;
     }
 
-    /** Counts of the commands that were used, by name. */
+    /** Returns the totals of each command that was used, by name. */
     Map<String, CommandMetrics.Totals> commandTotals() {
         Map<String, CommandMetrics.Totals> used = new TreeMap<>();
         for (int command = 0; command < commandNames.size(); command++) {

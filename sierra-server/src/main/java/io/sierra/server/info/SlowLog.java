@@ -12,17 +12,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The last slow commands, as Redis's {@code SLOWLOG}. The time runs from when a command was read
- * until its reply was ready, so an append includes the sync of the disk.
+ * The most recent slow commands, as in Redis's {@code SLOWLOG}. A command is timed from when it is
+ * read until its reply is ready, so an append includes the disk sync.
  *
- * <p>Any thread. A command that is not slow takes no lock. An entry takes some 5 KB at most, since
- * arguments are cut.
+ * <p>Thread-safe, and takes no lock for a command that is not slow. Arguments are truncated, so an
+ * entry uses at most about 5 KB.
  */
 public final class SlowLog {
-    /** Stands for elements that are not shown, as in Redis. */
+    /** The placeholder for hidden arguments, as in Redis. */
     public static final String REDACTED = "(redacted)";
 
-    /** Most entries that can be asked for. */
+    /** The upper limit for {@link #maxLength(int)}. */
     public static final int MAX_LENGTH = 10_000;
 
     private static final int MAX_ARGUMENTS = 32;
@@ -35,13 +35,13 @@ public final class SlowLog {
     private long nextId;
 
     /**
-     * A slow command.
+     * A logged command.
      *
-     * @param id counts from 0 and goes on after a {@link #reset}
-     * @param seconds since 1970, when it was finished
-     * @param arguments with the command's name
-     * @param clientAddress with port
-     * @param clientName empty if it has none
+     * @param id a sequence number that starts at 0 and is not affected by {@link #reset}
+     * @param seconds the Unix time at which the command finished
+     * @param arguments the command name and its arguments
+     * @param clientAddress the client's host and port
+     * @param clientName empty if the client has no name
      */
     public record Entry(
             long id,
@@ -51,22 +51,22 @@ public final class SlowLog {
             String clientAddress,
             String clientName) {}
 
-    /** An empty log, see {@link #slowerThanMicros(long)} and {@link #maxLength(int)}. */
+    /** Creates an empty log; see {@link #slowerThanMicros(long)} and {@link #maxLength(int)}. */
     public SlowLog(Clock clock, long slowerThanMicros, int maxLength) {
         this.clock = clock;
         slowerThanMicros(slowerThanMicros);
         maxLength(maxLength);
     }
 
-    /** Whether a command that took this time belongs here. */
+    /** Returns true if a command with this duration must be logged. */
     public boolean isSlow(long nanos) {
         long micros = slowerThanMicros;
         return micros >= 0 && TimeUnit.NANOSECONDS.toMicros(nanos) >= micros;
     }
 
     /**
-     * The part of a request that an entry shows. Callers keep only this part until the command is
-     * finished, so that further arguments are not held in memory for the log.
+     * Truncates a request to the arguments that an entry shows. Callers retain only the result
+     * while the command runs, so that the log does not keep further arguments in memory.
      */
     public static Arguments shownOf(Arguments request) {
         int more = request.count() - MAX_ARGUMENTS + 1;
@@ -89,37 +89,33 @@ public final class SlowLog {
         trim();
     }
 
-    /** At most {@code count} entries, the newest first. */
+    /** Returns up to {@code count} entries, newest first. */
     public synchronized List<Entry> newest(long count) {
         return entries.stream().limit(count).toList();
     }
 
-    /** How many entries there are. */
     public synchronized int length() {
         return entries.size();
     }
 
-    /** Forgets all entries. */
     public synchronized void reset() {
         entries.clear();
     }
 
-    /** See {@link #slowerThanMicros(long)}. */
     public long slowerThanMicros() {
         return slowerThanMicros;
     }
 
-    /** Keeps commands that take at least this time; 0 keeps all, a negative number none. */
+    /** Sets the inclusive threshold. 0 logs every command, and a negative value logs none. */
     public void slowerThanMicros(long micros) {
         slowerThanMicros = micros;
     }
 
-    /** See {@link #maxLength(int)}. */
     public int maxLength() {
         return maxLength;
     }
 
-    /** Keeps at most this number of entries, 0 to {@value #MAX_LENGTH}. */
+    /** Sets the maximum number of entries, from 0 to {@value #MAX_LENGTH}. */
     public synchronized void maxLength(int length) {
         maxLength = length;
         trim();

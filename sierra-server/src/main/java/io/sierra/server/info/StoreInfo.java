@@ -18,25 +18,22 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/**
- * Sections about what is stored: {@code Persistence}, {@code Replication}, {@code Partitions} and
- * {@code Keyspace}.
- */
+/** Writes the INFO sections Persistence, Replication, Partitions and Keyspace. */
 final class StoreInfo {
     private final ServerFacts facts;
     private final Node node;
-    private final StreamCount streams;
+    private final StreamCountCache streams;
 
-    StoreInfo(ServerFacts facts, Node node, StreamCount streams) {
+    StoreInfo(ServerFacts facts, Node node, StreamCountCache streams) {
         this.facts = facts;
         this.node = node;
         this.streams = streams;
     }
 
     /**
-     * {@code loading} comes first: some readers take the first line that contains the word. It
-     * stays 0 while a bucket is loading: clients that see a 1 wait for the server, although it
-     * serves the other buckets.
+     * Writes {@code loading} first, because some parsers take the first line that contains that
+     * word. It stays 0 while a bucket loads, because clients would otherwise wait although the
+     * other buckets are available.
      */
     void persistence(InfoWriter out) {
         NodeStatus status = node.status();
@@ -73,7 +70,7 @@ final class StoreInfo {
         }
     }
 
-    /** Whether only a count tells how many events there are. */
+    /** Returns true if events may have expired, so that the watermarks overstate their number. */
     boolean mayHaveExpired() {
         return node.features().contains(Features.EXPIRED);
     }
@@ -95,7 +92,7 @@ final class StoreInfo {
         out.field("scrub_last_finding", scrub.lastFinding());
     }
 
-    /** Time of the last backup in seconds since 1970; 0 if none is known. */
+    /** Returns the Unix time of the last backup in seconds, or 0 if none is recorded. */
     private static long lastBackup(NodeStatus status) {
         return LastBackup.of(Path.of(status.directory())).map(Instant::getEpochSecond).orElse(0L);
     }
@@ -153,7 +150,7 @@ final class StoreInfo {
         };
     }
 
-    /** Writes nothing if there are no keys, as Redis does. */
+    /** Omits the database line if there are no streams, as Redis does. */
     void keyspace(InfoWriter out) {
         long keys = streams.last();
         if (keys > 0) {

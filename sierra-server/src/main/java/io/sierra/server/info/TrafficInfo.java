@@ -3,10 +3,7 @@ package io.sierra.server.info;
 import io.sierra.cluster.Node;
 import java.util.Locale;
 
-/**
- * Sections about what clients did: {@code Clients}, {@code Stats}, {@code Commandstats}, {@code
- * Latencystats} and {@code Errorstats}.
- */
+/** Writes the INFO sections Clients, Stats, Commandstats, Latencystats and Errorstats. */
 final class TrafficInfo {
     private static final double NANOS_PER_MICRO = 1000.0;
 

@@ -8,22 +8,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends since the start that asked for a stream to be trimmed, in vain. Their programs expect a
- * short stream, so the operator has to learn that it grows. Any thread.
+ * Counts the XADD commands whose trim option was ignored. Their applications expect a bounded
+ * stream, so operators need to know that it keeps growing. Thread-safe.
  */
 public final class UntrimmedStreams {
     private static final Logger LOG = LoggerFactory.getLogger(UntrimmedStreams.class);
 
-    /** Streams that the log names; INFO names none, since its users may not read all streams. */
+    /** Maximum number of streams to log. INFO names none, because its users may lack permission. */
     private static final int MAX_LOGGED = 20;
 
-    /** Streams that are told apart; further ones count only as appends. */
+    /**
+     * Maximum number of distinct streams to track. Appends to further streams are still counted.
+     */
     private static final int MAX_STREAMS = 10_000;
 
     private final Set<StreamId> streams = ConcurrentHashMap.newKeySet();
     private final LongAdder appends = new LongAdder();
 
-    /** Counts an append. */
+    /** Records an append whose trim option was ignored. */
     public void add(StreamId stream) {
         appends.increment();
         boolean isNew =

@@ -1,4 +1,7 @@
-/** Counters of the server, and its reports about itself through {@code INFO}. */
+/**
+ * Server statistics and the {@code INFO} command. Start with {@link InfoReport}, which assembles
+ * the sections, and {@link ServerMetrics}, which holds the counters.
+ */
 @NullMarked
 package io.sierra.server.info;
 

@@ -5,7 +5,7 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventView;
 import java.util.UUID;
 
-/** Presents a current push format as the deprecated interface. */
+/** Adapts a push format to the deprecated interface. */
 @SuppressWarnings("deprecation")
 class ForwardingPushFormat implements PushFormat {
     private final io.sierra.server.commands.push.PushFormat format;

@@ -1,6 +1,6 @@
 package io.sierra.server.resp;
 
-/** Type of a request's element on the wire. Ordinary clients send bulk strings only. */
+/** The RESP type of a request element. Ordinary clients send only bulk strings. */
 public enum ArgumentKind {
     /** {@code $}, or a word of an inline command. */
     BULK("string"),
@@ -10,9 +10,9 @@ public enum ArgumentKind {
     VERBATIM("string"),
     /** {@code =} with another format, which no argument accepts. */
     OTHER_VERBATIM("string"),
-    /** {@code :}, checked to fit 64 signed bits. */
+    /** {@code :}, validated to fit a signed 64-bit integer. */
     NUMBER("number"),
-    /** <code>(</code>, not checked. */
+    /** <code>(</code>, not validated. */
     BIG_NUMBER("number"),
     /** {@code _}. */
     NULL("null"),
@@ -37,22 +37,22 @@ public enum ArgumentKind {
         this.label = label;
     }
 
-    /** The word for it in {@code INVALIDARG unexpected <word>: expected …}. */
+    /** Returns the type's name for errors such as {@code INVALIDARG unexpected <name>}. */
     public String label() {
         return label;
     }
 
-    /** Whether it can be a string, a keyword or data. */
+    /** Returns true if the element can be used as a string, a keyword or binary data. */
     public boolean isText() {
         return this == BULK || this == SIMPLE || this == VERBATIM;
     }
 
-    /** Whether it can be a number; text can be one as well. */
+    /** Returns true for the RESP number types. Strings can also be parsed as numbers. */
     public boolean isNumeric() {
         return this == NUMBER || this == BIG_NUMBER;
     }
 
-    /** Whether a request can be named by it. */
+    /** Returns true if an element of this type can be a command name. */
     public boolean canBeName() {
         return isText() || this == BIG_NUMBER;
     }

@@ -7,18 +7,18 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request: the command's name at index 0 and its arguments from index 1. The byte arrays belong
- * to the caller that takes them; nobody else keeps them.
+ * A decoded request: the command name at index 0, followed by its arguments. A caller that obtains
+ * a byte array may keep it without copying.
  */
 public final class Arguments {
     private static final int INITIAL_CAPACITY = 8;
 
-    /** Approximate memory of an element besides its bytes, with what a command makes of it. */
+    /** Estimated memory overhead per element, including the objects parsed from the element. */
     private static final int ELEMENT_BYTES = 100;
 
     private byte[][] values;
 
-    /** Null as long as all elements are bulk strings, which is nearly always. */
+    /** Null while all elements are bulk strings, which is the usual case. */
     private ArgumentKind @Nullable [] kinds;
 
     private int count;
@@ -28,7 +28,7 @@ public final class Arguments {
         values = new byte[Math.min(expectedCount, INITIAL_CAPACITY)][];
     }
 
-    /** A request of bulk strings in UTF-8. */
+    /** Creates a request of UTF-8 bulk strings. */
     public static Arguments of(String name, String... arguments) {
         Arguments request = new Arguments(1 + arguments.length);
         request.add(name.getBytes(StandardCharsets.UTF_8));
@@ -38,19 +38,19 @@ public final class Arguments {
         return request;
     }
 
-    /** A request of these bulk strings, the name first. */
+    /** Creates a request of bulk strings, the first of which is the command name. */
     public static Arguments of(List<byte[]> elements) {
         Arguments request = new Arguments(elements.size());
         elements.forEach(request::add);
         return request;
     }
 
-    /** Number of elements, the name included. */
+    /** Returns the number of elements, including the command name. */
     public int count() {
         return count;
     }
 
-    /** Bytes of all elements. */
+    /** Returns the total length of all elements. */
     public long lengthBytes() {
         long length = 0;
         for (int i = 0; i < count; i++) {
@@ -59,30 +59,28 @@ public final class Arguments {
         return length;
     }
 
-    /** Memory that the elements take, roughly. */
+    /** Returns the approximate memory used by the elements. */
     public long heldBytes() {
         return heldBytes(lengthBytes(), count);
     }
 
-    /** The same for {@code count} elements with {@code lengthBytes} in all. */
     static long heldBytes(long lengthBytes, int count) {
         return lengthBytes + (long) ELEMENT_BYTES * count;
     }
 
-    /** Bytes of an element; digits of a number; empty where the kind has no text. */
+    /** Returns an element's bytes: the digits of a number, or empty for a type without text. */
     public byte[] bytes(int index) {
         assert index < count;
         return values[index];
     }
 
-    /** Type of the element on the wire. */
     public ArgumentKind kind(int index) {
         assert index < count;
         ArgumentKind[] known = kinds;
         return known == null ? ArgumentKind.BULK : known[index];
     }
 
-    /** The element as UTF-8; malformed parts are replaced. */
+    /** Decodes an element as UTF-8, replacing malformed sequences. */
     public String text(int index) {
         return new String(bytes(index), StandardCharsets.UTF_8);
     }
@@ -93,8 +91,8 @@ public final class Arguments {
     }
 
     /**
-     * The element with only its ASCII letters in upper case: some others become two letters, so
-     * that a word that is no keyword would turn into one.
+     * Returns an element with only its ASCII letters in upper case. Unicode case mapping expands
+     * some letters to two, which could turn an ordinary argument into a keyword.
      */
     public String upperCaseText(int index) {
         byte[] text = bytes(index);
@@ -105,33 +103,25 @@ public final class Arguments {
         return new String(upper, StandardCharsets.UTF_8);
     }
 
-    /**
-     * Whether the element is text that equals {@code keyword}, ASCII letters in any case.
-     *
-     * @param keyword in upper case ASCII
-     */
+    /** Returns true if the element is text equal to the upper-case keyword, ignoring ASCII case. */
     public boolean is(int index, String keyword) {
         return equalsIgnoringCase(bytes(index), keyword) && kind(index).isText();
     }
 
-    /**
-     * Whether this is a request for the command of this name, ASCII letters in any case.
-     *
-     * @param name in upper case ASCII
-     */
+    /** Returns true if the command name equals the upper-case name, ignoring ASCII case. */
     public boolean isNamed(String name) {
         return equalsIgnoringCase(bytes(0), name);
     }
 
     /**
-     * Error for a well-formed request that is not to be carried out: it was larger than the limits,
-     * and its bytes are gone. Null for an ordinary request.
+     * Returns the error for a well-formed request that the decoder discarded, for example for
+     * exceeding a size limit. Returns null for an ordinary request.
      */
     public @Nullable String refusal() {
         return refusal;
     }
 
-    /** The elements from {@code first} on, as a request of their own. */
+    /** Returns the elements from index {@code first} as a separate request. */
     public Arguments from(int first) {
         Arguments rest = new Arguments(count - first);
         for (int i = first; i < count; i++) {
@@ -140,13 +130,16 @@ public final class Arguments {
         return rest;
     }
 
-    /** The first {@code length} elements, and {@code others} in place of the rest. */
-    public Arguments cut(int length, String others) {
+    /**
+     * Returns the first {@code length} elements, followed by {@code placeholder} in place of the
+     * rest.
+     */
+    public Arguments cut(int length, String placeholder) {
         Arguments shorter = new Arguments(length + 1);
         for (int i = 0; i < length; i++) {
             shorter.add(values[i]);
         }
-        shorter.add(others.getBytes(StandardCharsets.UTF_8));
+        shorter.add(placeholder.getBytes(StandardCharsets.UTF_8));
         return shorter;
     }
 
@@ -164,7 +157,7 @@ public final class Arguments {
         values[count++] = value;
     }
 
-    /** Drops the elements so far, which nobody will look at. */
+    /** Marks the request as rejected and discards its elements. */
     void refuse(String text) {
         refusal = text;
         values = new byte[][] {};

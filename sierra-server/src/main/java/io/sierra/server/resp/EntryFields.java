@@ -13,37 +13,37 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of an entry as the payload of an event with the name {@value #EVENT_NAME}, without
- * loss. Fields are given as names and values in turn.
+ * Losslessly encodes the fields of a Redis Streams entry as the payload of an event named {@value
+ * #EVENT_NAME}. Fields are passed as a list of alternating names and values.
  *
- * <p>The payload is a JSON object, see {@link JsonFields}. If a name comes twice or something is
- * not UTF-8, it is the byte 1 and then, for each name and value, its length in 4 bytes (big-endian)
- * and its bytes.
+ * <p>The payload is a JSON object (see {@link JsonFieldCodec}). If a name is duplicated or a name
+ * or value is not UTF-8, the payload is instead the byte 1, followed by each name and value with a
+ * 4-byte big-endian length prefix.
  */
 public final class EntryFields {
-    /** Name of the events that hold fields. */
+    /** The name of the events that store entries. */
     public static final String EVENT_NAME = "$entry";
 
     private static final byte[] NAME = EVENT_NAME.getBytes(StandardCharsets.US_ASCII);
     private static final byte BINARY = 1;
 
-    /** Most names that are compared one by one; more get a set. */
+    /** Up to this many names are checked for duplicates pairwise; more names use a hash set. */
     private static final int FEW_NAMES = 16;
 
     private EntryFields() {}
 
-    /** {@value #EVENT_NAME} in UTF-8; not to be changed. */
+    /** Returns {@value #EVENT_NAME} in UTF-8. The caller must not modify the array. */
     public static byte[] eventName() {
         return NAME;
     }
 
-    /** Whether an event was stored with that name, erased since or not. */
+    /** Returns true if the event was stored as {@value #EVENT_NAME}, even if it is now erased. */
     public static boolean isEntry(EventView event) {
         return (event.isErased() || event.nameLengthBytes() == NAME.length)
                 && Arrays.equals(event.storedName(), NAME);
     }
 
-    /** The fields of an event; null if it has another name or form, or metadata to be shown. */
+    /** Returns an event's fields, or null if the event is not a valid entry or has metadata. */
     static @Nullable List<byte[]> of(EventView event) {
         if (!isEntry(event) || event.metadataLengthBytes() > 0) {
             return null;
@@ -53,7 +53,7 @@ public final class EntryFields {
         return decode(payload);
     }
 
-    /** The payload for at least one field. */
+    /** Encodes one or more fields as a payload. */
     public static byte[] encode(List<byte[]> fields) {
         assert !fields.isEmpty() && fields.size() % 2 == 0 : fields.size();
         boolean isText = true;
@@ -61,16 +61,16 @@ public final class EntryFields {
             isText = Utf8.isValid(fields.get(i));
         }
         return isText && !repeatsName(fields)
-                ? JsonFields.write(fields, new JsonDocument())
+                ? JsonFieldCodec.write(fields, new JsonDocument())
                 : binary(fields);
     }
 
-    /** The fields in a payload; null if it has neither form. */
+    /** Decodes the fields of a payload, or returns null if it is in neither format. */
     static @Nullable List<byte[]> decode(byte[] payload) {
         if (payload.length > 0 && payload[0] == BINARY) {
             return fromBinary(ByteBuffer.wrap(payload).position(1));
         }
-        return Utf8.isValid(payload) ? JsonFields.read(payload, new JsonDocument()) : null;
+        return Utf8.isValid(payload) ? JsonFieldCodec.read(payload, new JsonDocument()) : null;
     }
 
     private static boolean repeatsName(List<byte[]> fields) {

@@ -5,20 +5,20 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** Events as Redis shows the entries of its streams: an id, and fields with their values. */
+/** Writes events in the format of Redis Streams entries: an id and a list of fields. */
 public final class EntryReplies {
     private static final int FIELDS = 4;
 
     private EntryReplies() {}
 
-    /** Time and version of an event; the version alone tells which event it is. */
+    /** Returns the entry id {@code <millis>-<version>}. The version alone identifies the event. */
     public static String id(EventView event) {
         return TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()) + "-" + event.streamVersion();
     }
 
     /**
-     * An array of 2: the id, and an array of names and values in turn. These are its {@link
-     * EntryFields} if it has any, else the parts of the event.
+     * Writes a pair of the id and an array of alternating field names and values. The fields are
+     * the event's {@link EntryFields} if it has any, or else its name, payload, metadata and id.
      */
     public static void entry(EventView event, RespWriter writer) {
         writer.arrayHeader(2);
@@ -26,7 +26,7 @@ public final class EntryReplies {
         fields(event, writer);
     }
 
-    /** The second half of an {@link #entry}. */
+    /** Writes only the field array of an {@link #entry}. */
     public static void fields(EventView event, RespWriter writer) {
         List<byte[]> fields = EntryFields.of(event);
         if (fields == null) {

@@ -31,10 +31,10 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Texts of failures for clients; there is no other such place. */
+/** Formats each {@link Failure} as the text of an error reply. */
 public final class ErrorReplies {
-    /** Codes at which libraries and programs repeat all that they have sent together. */
-    private static final Set<String> REPEATED_AS_A_WHOLE =
+    /** Error codes that make libraries and applications retry a whole pipeline or transaction. */
+    private static final Set<String> RETRYABLE_CODES =
             Set.of(
                     ErrorCode.TRYAGAIN.name(),
                     ErrorCode.MAILBOXFULL.name(),
@@ -45,13 +45,11 @@ public final class ErrorReplies {
 
     private ErrorReplies() {}
 
-    /**
-     * Text of the error reply, its code first. It may hold line ends, which the writer replaces.
-     */
+    /** Returns the error text, starting with its code. The writer replaces any line breaks. */
     public static String of(Failure failure) {
         return switch (failure) {
             case InvalidArgument(var problem) -> text(ErrorCode.INVALIDARG, problem);
-            // Clients take this one apart with a regular expression: not a letter may change.
+            // Clients parse this text with a regular expression, so it must not change.
             case WrongExpectedVersion(var stream, var key, var expected, var actual) ->
                     text(
                             ErrorCode.WRONGVER,
@@ -66,26 +64,26 @@ public final class ErrorReplies {
                             ("event " + id + " already exists in stream " + stream)
                                     + (" at version " + version + " with other content"));
             case PartitionKeyConflict(var expected, var actual) ->
-                    refused(
+                    operationFailed(
                             "partition key must be the same for all events in a stream: "
                                     + ("expected " + expected + ", got " + actual));
             case TransactionTooLarge(var length, var max) ->
-                    refused(
+                    operationFailed(
                             "events exceed the size of a single segment: "
                                     + (length + " bytes, at most " + max));
             case DiskFull(var usable) ->
-                    refused(
+                    operationFailed(
                             "disk full, "
                                     + usable
                                     + " bytes are left; nothing was written, appends resume when"
                                     + " disk space is available");
             case AllocationFailed(var bucket, var reason) ->
-                    refused(
+                    operationFailed(
                             ("bucket " + bucket + " gets no room on the disk: " + reason)
                                     + "; nothing was written, appends resume when the server can"
                                     + " allocate disk space");
             case IndexingFailed(var bucket, var reason) ->
-                    refused(
+                    operationFailed(
                             ("bucket " + bucket + " cannot write its indexes: " + reason)
                                     + "; nothing was written, appends resume when the indexes can"
                                     + " be written");
@@ -113,8 +111,8 @@ public final class ErrorReplies {
                     text(
                             ErrorCode.CLUSTERDOWN,
                             "partition " + partition + " is offline: " + reason);
-            // Not LOADING as in Redis: clients would take the whole server to be loading, and
-            // repeat all of a pipeline, appends that were carried out included.
+            // Not Redis's LOADING, which would make clients assume that the whole server is loading
+            // and retry a whole pipeline, including appends that succeeded.
             case PartitionLoading(var bucket, var percent) ->
                     text(
                             ErrorCode.TRYAGAIN,
@@ -169,8 +167,8 @@ public final class ErrorReplies {
     }
 
     /**
-     * The same for an append. An event id stands for one event in a partition, so the key tells
-     * which of several streams of one name has it.
+     * Returns the error text for an append. Event ids are unique per partition, so an id conflict
+     * names a custom partition key to distinguish streams with the same id.
      */
     public static String ofAppend(Failure failure, PartitionKey key) {
         return failure instanceof EventIdConflict(_, var stream, _)
@@ -181,34 +179,34 @@ public final class ErrorReplies {
     }
 
     /**
-     * The same for an EXEC that failed. {@code EXECABORT} promises that nothing was written, so an
-     * unknown outcome is told without it.
+     * Returns the error text for a failed EXEC. {@code EXECABORT} guarantees that nothing was
+     * written, so that code is omitted if the outcome is unknown.
      */
     public static String ofTransaction(Failure failure) {
         return ofTransaction(failure, of(failure));
     }
 
-    /** The same with a text of its own for the failure. */
+    /** Like {@link #ofTransaction(Failure)}, with a custom text for the failure. */
     public static String ofTransaction(Failure failure, String reason) {
         return failure.isOutcomeUnknown() ? reason : text(ErrorCode.EXECABORT, reason);
     }
 
     /**
-     * The same for one command of an EXEC that has stored its events. Libraries report the first
-     * error as that of the whole transaction, and programs repeat it if the code says so.
+     * Rewrites the error of one command in an EXEC whose events are committed. Libraries report the
+     * first error as the transaction's error, so a retryable code would cause a duplicate append.
      *
-     * @param text of the command's error by itself
+     * @param text the error that the command would return outside a transaction
      */
     public static String besideStored(String text) {
         int codeEnd = text.indexOf(' ');
         String code = text.substring(0, codeEnd);
         String reason = NOTHING_DONE.matcher(text.substring(codeEnd + 1)).replaceFirst("");
-        return (REPEATED_AS_A_WHOLE.contains(code) ? ErrorCode.READERR.name() : code)
+        return (RETRYABLE_CODES.contains(code) ? ErrorCode.READERR.name() : code)
                 + (' ' + reason)
                 + "; the events of this transaction are stored";
     }
 
-    /** Text for a member of a group that has lost its events after a silence of this length. */
+    /** Returns the error for a consumer group member that timed out and lost its assignment. */
     public static String ofMemberTimeout(String group, Duration timeout) {
         return text(
                 ErrorCode.TIMEOUT,
@@ -220,8 +218,8 @@ public final class ErrorReplies {
                         + " long work");
     }
 
-    /** Text for a command that the engine has looked at without writing anything. */
-    private static String refused(String message) {
+    /** Returns the error text for an append that the storage engine rejected without writing. */
+    private static String operationFailed(String message) {
         return text(ErrorCode.DBOPFAILED, "database operation failed: " + message);
     }
 

@@ -13,9 +13,9 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Replies about events. */
+/** Writes the replies to commands that append and read events. */
 public final class EventReplies {
-    /** Index that is left out of replies. */
+    /** The leader index that omits the {@code leader} field from a reply. */
     public static final int NO_LEADER = -1;
 
     private static final ReplyKey EVENT_ID = ReplyKey.of("event_id");
@@ -43,10 +43,10 @@ public final class EventReplies {
     private EventReplies() {}
 
     /**
-     * Answers an append in the shape of its command.
+     * Writes the reply to EAPPEND or EMAPPEND.
      *
-     * @param leader index of another node that leads the partition, or {@link #NO_LEADER}: a client
-     *     may send its next appends there
+     * @param leader the index of the partition's leader if that is another node, so that the client
+     *     can send its next appends there; otherwise {@link #NO_LEADER}
      */
     public static void answer(
             Command.Write command, Appended result, int leader, RespWriter writer) {
@@ -60,7 +60,7 @@ public final class EventReplies {
         }
     }
 
-    /** Answers EAPPEND: a map of 6. */
+    /** Writes the reply to EAPPEND, a map of 6 entries. */
     public static void appended(Appended result, RespWriter writer) {
         appended(result, /* moreKeys= */ 0, writer);
     }
@@ -78,7 +78,7 @@ public final class EventReplies {
         entry(TIMESTAMP, event.timestampMillis(), writer);
     }
 
-    /** Answers EMAPPEND: a map of 5, the last of which is an array of maps of 4. */
+    /** Writes the reply to EMAPPEND, a map of 5 entries that ends with the array of events. */
     public static void appendedMany(Appended result, RespWriter writer) {
         appendedMany(result, /* moreKeys= */ 0, writer);
     }
@@ -104,16 +104,16 @@ public final class EventReplies {
         }
     }
 
-    /** Writes an event as the map of 11 in EGET, scans and subscriptions. */
+    /** Writes an event as the map that EGET, scans and subscriptions return. */
     public static void event(EventView event, RespWriter writer) {
-        EventMap.of(writer.version()).write(event, writer);
+        EventMapEncoder.of(writer.version()).write(event, writer);
     }
 
     /**
-     * Writes an event as the map of 13 in a scan with PREVIEW: that of {@link #event} with at most
-     * {@code mostBytes} of metadata and of payload, and the lengths of both.
+     * Writes an event for a scan with PREVIEW: like {@link #event}, but with metadata and payload
+     * truncated to {@code maxBytes} each, and two more entries with their full lengths.
      */
-    public static void preview(EventView event, int mostBytes, RespWriter writer) {
+    public static void preview(EventView event, int maxBytes, RespWriter writer) {
         boolean isErased = event.isErased();
         writer.mapHeader(isErased ? 14 : 13);
         writer.key(EVENT_ID);
@@ -134,9 +134,9 @@ public final class EventReplies {
         writer.key(EVENT_NAME);
         bulk(event.nameLengthBytes(), event::copyName, writer);
         writer.key(METADATA);
-        beginning(event.keepMetadata(), mostBytes, writer);
+        prefix(event.keepMetadata(), maxBytes, writer);
         writer.key(PAYLOAD);
-        beginning(event.keepPayload(), mostBytes, writer);
+        prefix(event.keepPayload(), maxBytes, writer);
         entry(METADATA_BYTES, event.metadataLengthBytes(), writer);
         entry(PAYLOAD_BYTES, event.payloadLengthBytes(), writer);
         if (isErased) {
@@ -151,8 +151,8 @@ public final class EventReplies {
         writer.endBulk(target, lengthBytes);
     }
 
-    private static void beginning(StoredBytes value, int mostBytes, RespWriter writer) {
-        int lengthBytes = Math.min(value.lengthBytes(), mostBytes);
+    private static void prefix(StoredBytes value, int maxBytes, RespWriter writer) {
+        int lengthBytes = Math.min(value.lengthBytes(), maxBytes);
         try (value) {
             ByteBuffer target = writer.beginBulk(lengthBytes);
             value.copy(0, target);
@@ -163,11 +163,11 @@ public final class EventReplies {
     }
 
     /**
-     * Answers ESCAN and EPSCAN: a map of 2.
+     * Writes the reply to ESCAN or EPSCAN, a map of 2 entries.
      *
-     * @param count how many events {@code events} holds
-     * @param events written with {@link #event} into a buffer of its own, because their number is
-     *     known only afterwards; read to its end
+     * @param count the number of events in {@code events}
+     * @param events the encoded events, buffered separately because the count precedes them; this
+     *     method consumes the buffer
      */
     public static void page(boolean hasMore, int count, ByteBuf events, RespWriter writer) {
         writer.mapHeader(2);
@@ -179,9 +179,9 @@ public final class EventReplies {
     }
 
     /**
-     * Begins the answer to a scan that selects events: as {@link #page}, followed by {@link #next}.
+     * Starts the reply to a filtered scan. The caller then writes the events and {@link #next}.
      *
-     * @param next version or sequence at which it goes on, or -1 if there is no more
+     * @param next the version or sequence at which to continue, or -1 if no events remain
      */
     public static void selectedPage(long next, int count, RespWriter writer) {
         writer.mapHeader(3);
@@ -191,14 +191,14 @@ public final class EventReplies {
         writer.arrayHeader(count);
     }
 
-    /** Begins the part of a poll's answer that tells where to go on: events, then {@link #next}. */
+    /** Starts a filtered poll's result. The caller then writes the events and {@link #next}. */
     public static void polled(int count, RespWriter writer) {
         writer.mapHeader(2);
         writer.key(EVENTS);
         writer.arrayHeader(count);
     }
 
-    /** Ends such an answer, after the events. */
+    /** Writes the {@code next} field, the position at which to continue, after the events. */
     public static void next(long next, RespWriter writer) {
         writer.key(NEXT);
         if (next >= 0) {

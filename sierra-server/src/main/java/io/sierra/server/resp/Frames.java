@@ -6,89 +6,89 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encoded replies or pushes: bytes, and in nearly none of them {@linkplain LongValue long values}
- * between those bytes. Used by one thread at a time.
+ * A buffer of encoded RESP replies or pushes. In rare cases, {@linkplain LongValue large values}
+ * are interleaved by reference and streamed when the buffer is sent. Not thread-safe.
  */
 public final class Frames {
-    /** Memory that a long value counts for, since it keeps a file mapped. */
+    /** The memory charged for a large value, because it keeps a file mapped. */
     private static final int LONG_VALUE_BYTES = 4 << 10;
 
     /** Shared list for frames without long values; always empty. */
-    private static final ArrayDeque<Place> NONE = new ArrayDeque<>(0);
+    private static final ArrayDeque<LongValueSlot> NONE = new ArrayDeque<>(0);
 
     private final ByteBuf bytes;
-    private ArrayDeque<Place> longValues = NONE;
+    private ArrayDeque<LongValueSlot> longValues = NONE;
 
-    /** A long value and its place: before the byte with this index. */
-    private static final class Place {
+    /** A large value, to be inserted before the byte at {@code index}. */
+    private static final class LongValueSlot {
         final int index;
         final LongValue value;
-        long leftBytes;
+        long remainingBytes;
 
-        Place(int index, LongValue value) {
+        LongValueSlot(int index, LongValue value) {
             this.index = index;
             this.value = value;
-            this.leftBytes = value.lengthBytes();
+            this.remainingBytes = value.lengthBytes();
         }
     }
 
-    /** Frames that are written into {@code bytes}, which it takes over. */
+    /** Wraps {@code bytes} and takes ownership of the buffer. */
     public Frames(ByteBuf bytes) {
         this.bytes = bytes;
     }
 
-    /** All bytes but those of the long values. */
+    /** Returns the encoded bytes, excluding large values. */
     public ByteBuf bytes() {
         return bytes;
     }
 
-    /** Whether there are long values, so that these frames have to be sent in pieces. */
+    /** Returns true if the frames contain large values, and so must be sent in chunks. */
     public boolean hasLongValues() {
         return !longValues.isEmpty();
     }
 
-    /** Number of bytes to be sent, long values included. */
+    /** Returns the number of bytes to send, including large values. */
     public long lengthBytes() {
         long length = bytes.readableBytes();
-        for (Place place : longValues) {
-            length += place.leftBytes;
+        for (LongValueSlot slot : longValues) {
+            length += slot.remainingBytes;
         }
         return length;
     }
 
-    /** Memory that they take until they are sent. */
+    /** Returns the memory that the frames use until they are sent. */
     public int heldBytes() {
         return bytes.capacity() + longValues.size() * LONG_VALUE_BYTES;
     }
 
-    /** Adds a value after what has been written so far, and takes it over. */
+    /** Appends a large value and takes ownership of it. */
     public void add(LongValue value) {
         if (longValues.isEmpty()) {
             longValues = new ArrayDeque<>();
         }
-        longValues.add(new Place(bytes.writerIndex(), value));
+        longValues.add(new LongValueSlot(bytes.writerIndex(), value));
     }
 
     /**
-     * Moves the first bytes, and the long values between them, to {@code target}. A long value
-     * right after them belongs to them: no frame begins with one.
+     * Moves the first {@code lengthBytes} bytes and their large values to {@code target}. This
+     * includes a large value directly after those bytes, because no frame starts with one.
      */
     void moveTo(RespWriter target, int lengthBytes) {
         int end = bytes.readerIndex() + lengthBytes;
-        Place place = longValues.peek();
-        while (place != null && place.index <= end) {
-            target.frames(bytes.readSlice(place.index - bytes.readerIndex()));
+        LongValueSlot slot = longValues.peek();
+        while (slot != null && slot.index <= end) {
+            target.frames(bytes.readSlice(slot.index - bytes.readerIndex()));
             longValues.remove();
-            target.longValue(place.value);
-            place = longValues.peek();
+            target.longValue(slot.value);
+            slot = longValues.peek();
         }
         target.frames(bytes.readSlice(end - bytes.readerIndex()));
     }
 
     /**
-     * Takes out the next bytes, about {@code wantedBytes}, or the rest if that is less.
+     * Moves about {@code wantedBytes} bytes to {@code out}, or fewer if the end is reached.
      *
-     * @throws IOException if a long value cannot be read; what has been taken out cannot be ended
+     * @throws IOException if a large value cannot be read, which leaves the reply incomplete
      */
     public void writeNext(ByteBuf out, int wantedBytes) throws IOException {
         int end = out.writerIndex() + wantedBytes;
@@ -97,8 +97,9 @@ public final class Frames {
         }
     }
 
-    /** Takes out bytes before the next long value, or bytes of that value if there are none. */
-    private void writeNext(@Nullable Place next, ByteBuf out, int wantedBytes) throws IOException {
+    /** Moves the bytes before the next large value or, if there are none, bytes of that value. */
+    private void writeNext(@Nullable LongValueSlot next, ByteBuf out, int wantedBytes)
+            throws IOException {
         int bytesBefore = next == null ? bytes.readableBytes() : next.index - bytes.readerIndex();
         if (next == null || bytesBefore > 0) {
             out.writeBytes(bytes, Math.min(bytesBefore, wantedBytes));
@@ -106,14 +107,14 @@ public final class Frames {
         }
         int start = out.writerIndex();
         next.value.writeNext(out, wantedBytes);
-        next.leftBytes -= out.writerIndex() - start;
-        if (next.leftBytes == 0) {
+        next.remainingBytes -= out.writerIndex() - start;
+        if (next.remainingBytes == 0) {
             longValues.remove();
             next.value.close();
         }
     }
 
-    /** Drops what was written after the first {@code lengthBytes} of {@link #bytes}. */
+    /** Discards everything after the first {@code lengthBytes} of {@link #bytes}. */
     public void cut(int lengthBytes) {
         int end = bytes.readerIndex() + lengthBytes;
         while (hasLongValues() && longValues.getLast().index >= end) {
@@ -122,7 +123,6 @@ public final class Frames {
         bytes.writerIndex(end);
     }
 
-    /** Releases everything. */
     public void release() {
         cut(0);
         bytes.release();

@@ -4,21 +4,17 @@ import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 
 /**
- * A long value within {@link Frames}. It is read and encoded piece by piece while it is sent, so it
- * takes no memory before, however long it is. Used by one thread at a time.
+ * A large value within {@link Frames}. It is read and encoded in chunks while it is sent, so it
+ * needs no buffer beforehand. Not thread-safe.
  */
 public interface LongValue extends AutoCloseable {
-    /** Number of bytes that are sent for it. */
+    /** Returns the encoded length. */
     long lengthBytes();
 
-    /**
-     * Writes the next bytes, at least one and about {@code wantedBytes}.
-     *
-     * @throws IOException if it cannot be read
-     */
+    /** Writes the next chunk: about {@code wantedBytes} bytes, and at least one. */
     void writeNext(ByteBuf out, int wantedBytes) throws IOException;
 
-    /** Releases what it is read from. */
+    /** Releases the underlying storage. */
     @Override
     void close();
 }

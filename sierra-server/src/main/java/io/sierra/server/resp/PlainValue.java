@@ -4,12 +4,12 @@ import io.netty.buffer.ByteBuf;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
 
-/** Metadata or payload as it was stored. */
+/** Streams stored metadata or a stored payload without further encoding. */
 public final class PlainValue implements LongValue {
     private final StoredBytes bytes;
     private int offset;
 
-    /** Takes {@code bytes} over. */
+    /** Wraps {@code bytes} and takes ownership of them. */
     public PlainValue(StoredBytes bytes) {
         this.bytes = bytes;
     }

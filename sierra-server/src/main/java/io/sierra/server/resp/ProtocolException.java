@@ -3,8 +3,8 @@ package io.sierra.server.resp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Error after which the bytes of a connection make no sense, so it has to be closed. Clients cause
- * it at will, so it costs no stack trace.
+ * A RESP framing error, after which the connection must be closed. Has no stack trace, because
+ * clients can trigger it at will.
  */
 public final class ProtocolException extends Exception {
     private final @Nullable String reply;
@@ -18,17 +18,17 @@ public final class ProtocolException extends Exception {
         this.reply = reply;
     }
 
-    /** An error with Redis's {@code ERR Protocol error: <problem>} for the client. */
+    /** Creates an error with Redis's reply {@code ERR Protocol error: <problem>}. */
     static ProtocolException of(String problem) {
         return new ProtocolException("ERR Protocol error: " + problem);
     }
 
-    /** An error without a reply: the other end speaks another protocol. */
+    /** Creates an error without a reply, for a peer that speaks another protocol. */
     static ProtocolException silent() {
         return new ProtocolException(null);
     }
 
-    /** Text of the error to send before closing; null to close without one. */
+    /** Returns the error to send before closing, or null to send nothing. */
     public @Nullable String reply() {
         return reply;
     }

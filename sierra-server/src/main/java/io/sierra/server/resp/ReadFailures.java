@@ -7,11 +7,10 @@ import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.PartitionUnreachableException;
 
-/** Reasons why a read has failed, for clients. */
+/** Maps the exceptions of a reader to the failures that clients see. */
 public final class ReadFailures {
     private ReadFailures() {}
 
-    /** The failure that an exception of a reader stands for. */
     public static Failure of(Throwable e) {
         return switch (e) {
             case PartitionFailedException failed ->

@@ -3,9 +3,9 @@ package io.sierra.server.resp;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A word that the server itself puts into replies, encoded beforehand: keys of maps, kinds of
- * pushes. SierraDB's clients skip keys that are no simple strings in RESP3; clients that speak
- * RESP2 turn simple strings inside arrays into {@code true}, so there it is a bulk string.
+ * A pre-encoded map key or push type. In RESP3 it is a simple string, because SierraDB's clients
+ * skip other keys. In RESP2 it is a bulk string, because some RESP2 clients convert simple strings
+ * inside arrays to {@code true}.
  */
 public final class ReplyKey {
     private final byte[] bulk;
@@ -16,12 +16,11 @@ public final class ReplyKey {
         simple = ascii("+" + name + "\r\n");
     }
 
-    /** The key with this name in ASCII, without line ends. */
+    /** Creates a key. The name must be ASCII without line breaks. */
     public static ReplyKey of(String name) {
         return new ReplyKey(name);
     }
 
-    /** The whole frame. */
     byte[] encodedFor(RespVersion version) {
         return version == RespVersion.RESP2 ? bulk : simple;
     }

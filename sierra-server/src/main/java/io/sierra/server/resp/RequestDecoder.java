@@ -7,24 +7,22 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the requests of one connection. Bytes are consumed as they come and never looked at
- * twice, so a request that arrives one byte at a time costs no more than one that arrives at once.
+ * Incrementally decodes the RESP requests of one connection. No byte is scanned twice, so a request
+ * that arrives byte by byte costs no more than a request that arrives whole.
  *
- * <p>A request is an array whose elements are nearly always bulk strings; the other kinds of RESP3
- * are accepted as elements. Input that does not begin with {@code *} is an inline command, as in
- * Redis. If a request is larger than the {@link RespLimits} but can still be followed, its bytes
- * are dropped and it comes out with a {@link Arguments#refusal}.
+ * <p>A request is an array, usually of bulk strings, although all RESP3 types are accepted. Input
+ * that does not start with {@code *} is an inline command, as in Redis. A well-formed request that
+ * exceeds the {@link RespLimits} is discarded and returned with an {@link Arguments#refusal}.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class RequestDecoder {
     private enum State {
-        /** Before a request. */
         REQUEST,
-        /** Before an element of a request or of an aggregate inside it. */
+        /** Before an element of a request or of a nested aggregate. */
         ELEMENT,
-        /** In the bytes of a string that is kept. */
+        /** Inside a string that is kept. */
         BODY,
-        /** In the bytes of a string that is dropped. */
+        /** Inside a string that is discarded. */
         DROPPED_BODY,
         /** After a protocol error. */
         BROKEN
@@ -36,34 +34,32 @@ public final class RequestDecoder {
     private static final int LINE_END_LENGTH = 2;
     private static final int TLS_HANDSHAKE = 0x16;
 
-    /** Room that a declared length gets before its bytes have come. */
-    private static final int BELIEVED_BYTES = 16 << 10;
+    /** Initial allocation for a string. A declared length is not trusted until its bytes arrive. */
+    private static final int INITIAL_BODY_BYTES = 16 << 10;
 
-    /** Divisor of an argument's length: once more than this part has come, all gets room. */
-    private static final int BELIEVED_PART = 4;
+    /** The full length is allocated once more than length / this divisor has arrived. */
+    private static final int FULL_ALLOCATION_DIVISOR = 4;
 
-    /**
-     * Memory of an ordinary request, which need not ask for it; more is asked for in such steps.
-     */
+    /** Memory that a request may use without a reservation, and the minimum reservation size. */
     private static final int STEP_BYTES = 16 << 10;
 
     private final RespLimits limits;
     private final RequestMemory memory;
 
-    /** Elements still to come, by level; level 0 is the request itself. */
+    /** Remaining elements per nesting level. Level 0 is the request itself. */
     private final int[] remaining;
 
     private State state = State.REQUEST;
     private int level;
 
-    /** Number of unread bytes that are known not to hold the end of the line. */
+    /** Number of unread bytes that were already searched for the end of the line. */
     private int scanned;
 
     private Arguments request = NO_REQUEST;
     private @Nullable Arguments finished;
     private long requestBytes;
 
-    /** Memory that the request was granted so far. */
+    /** Memory reserved so far for the current request. */
     private long grantedBytes;
 
     private long finishedBytes;
@@ -75,12 +71,12 @@ public final class RequestDecoder {
     private long bytesToDrop;
     private @Nullable ProtocolException cause;
 
-    /** A decoder for a new connection, without a limit of memory. */
+    /** Creates a decoder without a memory limit. */
     public RequestDecoder(RespLimits limits) {
         this(limits, RequestMemory.UNLIMITED);
     }
 
-    /** A decoder for a new connection. It refuses requests for which there is no memory. */
+    /** Creates a decoder that rejects requests for which it cannot reserve memory. */
     public RequestDecoder(RespLimits limits, RequestMemory memory) {
         this.limits = limits;
         this.memory = memory;
@@ -88,11 +84,10 @@ public final class RequestDecoder {
     }
 
     /**
-     * Takes the next request out of {@code in}. Bytes that stay unread must still be there in the
-     * next call, with further ones after them.
+     * Decodes the next request. The caller must pass any unread bytes again in the next call.
      *
-     * @return null if more bytes are needed
-     * @throws ProtocolException if the connection is to be closed; so does every later call
+     * @return the request, or null if more bytes are needed
+     * @throws ProtocolException if the connection must be closed; every later call also throws
      */
     public @Nullable Arguments decode(ByteBuf in) throws ProtocolException {
         try {
@@ -111,12 +106,12 @@ public final class RequestDecoder {
         }
     }
 
-    /** Whether the beginning of a request has been consumed and its end has not come yet. */
+    /** Returns true if a request has been partially decoded. */
     public boolean isInsideRequest() {
         return state != State.REQUEST && state != State.BROKEN;
     }
 
-    /** Memory of a request whose end has not come yet, in bytes. */
+    /** Returns the memory used by the partially decoded request, in bytes. */
     public long heldBytes() {
         if (!isInsideRequest() || request.refusal() != null) {
             return 0;
@@ -125,12 +120,12 @@ public final class RequestDecoder {
         return Arguments.heldBytes(requestBytes - toCome, request.count());
     }
 
-    /** Memory of the request that was finished last, for as long as somebody keeps it. */
+    /** Returns the memory used by the most recently decoded request, in bytes. */
     public long finishedBytes() {
         return finishedBytes;
     }
 
-    /** Does one step; false if it needs more bytes. */
+    /** Performs one step of the state machine. Returns false if more bytes are needed. */
     private boolean advance(ByteBuf in) throws ProtocolException {
         return switch (state) {
             case REQUEST -> readRequestStart(in);
@@ -162,8 +157,8 @@ public final class RequestDecoder {
         if (end < 0) {
             return false;
         }
-        long count = Lengths.parse(in, in.readerIndex() + 1, end);
-        if (count == Lengths.INVALID || count > limits.maxArrayLength()) {
+        long count = LengthParser.parse(in, in.readerIndex() + 1, end);
+        if (count == LengthParser.INVALID || count > limits.maxArrayLength()) {
             throw ProtocolException.of("invalid multibulk length");
         }
         endLine(in, end);
@@ -186,7 +181,7 @@ public final class RequestDecoder {
         byte[] line = new byte[lineFeed - in.readerIndex()];
         in.readBytes(line).skipBytes(1);
         scanned = 0;
-        finished = InlineCommand.parse(line);
+        finished = InlineCommandParser.parse(line);
         return true;
     }
 
@@ -211,7 +206,7 @@ public final class RequestDecoder {
             case '>' -> beginAggregate(ArgumentKind.PUSH, 1, in, end);
             case '%' -> beginAggregate(ArgumentKind.MAP, 2, in, end);
             case ':' -> {
-                if (!Lengths.isNumber(in, in.readerIndex() + 1, end)) {
+                if (!LengthParser.isNumber(in, in.readerIndex() + 1, end)) {
                     throw ProtocolException.of("invalid number");
                 }
                 readLine(ArgumentKind.NUMBER, in, end);
@@ -239,7 +234,7 @@ public final class RequestDecoder {
 
     private void beginAggregate(ArgumentKind kind, int elementsPerCount, ByteBuf in, int end)
             throws ProtocolException {
-        long count = Lengths.parse(in, in.readerIndex() + 1, end);
+        long count = LengthParser.parse(in, in.readerIndex() + 1, end);
         if (count < 0 || count > limits.maxArrayLength()) {
             throw ProtocolException.of("invalid multibulk length");
         }
@@ -258,9 +253,9 @@ public final class RequestDecoder {
     }
 
     private void beginBody(ArgumentKind kind, ByteBuf in, int end) throws ProtocolException {
-        long length = Lengths.parse(in, in.readerIndex() + 1, end);
-        int least = kind == ArgumentKind.VERBATIM ? TEXT_FORMAT.length : 0;
-        if (length < least || length > RespLimits.LARGEST_BULK_BYTES) {
+        long length = LengthParser.parse(in, in.readerIndex() + 1, end);
+        int minLength = kind == ArgumentKind.VERBATIM ? TEXT_FORMAT.length : 0;
+        if (length < minLength || length > RespLimits.LARGEST_BULK_BYTES) {
             throw ProtocolException.of("invalid bulk length");
         }
         endLine(in, end);
@@ -276,7 +271,7 @@ public final class RequestDecoder {
         }
     }
 
-    /** Whether an element of this length is an argument, and one that the limits allow. */
+    /** Returns true if an element of this length is a top-level argument within the limits. */
     private boolean isKept(int lengthBytes) {
         if (level > 0 || request.refusal() != null) {
             return false;
@@ -295,11 +290,11 @@ public final class RequestDecoder {
                             + " bytes");
         }
         return request.refusal() == null
-                && mayHold(Arguments.heldBytes(requestBytes - lengthBytes, request.count() + 1));
+                && reserve(Arguments.heldBytes(requestBytes - lengthBytes, request.count() + 1));
     }
 
-    /** Whether there is memory for this part of the request; if not, it is refused. */
-    private boolean mayHold(long lengthBytes) {
+    /** Reserves memory for the request so far. Rejects the request and returns false on failure. */
+    private boolean reserve(long lengthBytes) {
         if (lengthBytes <= grantedBytes) {
             return true;
         }
@@ -327,22 +322,22 @@ public final class RequestDecoder {
         if (bodyFilled < bodyLength || in.readableBytes() < LINE_END_LENGTH) {
             return false;
         }
-        in.skipBytes(LINE_END_LENGTH); // Not checked, as in Redis.
+        in.skipBytes(LINE_END_LENGTH); // not validated, as in Redis
         addBody();
         body = EMPTY;
         elementDone();
         return true;
     }
 
-    /** Makes room for the needed bytes of the body; false if there is no memory for them. */
+    /** Grows the string buffer to at least {@code needed} bytes. Returns false if out of memory. */
     private boolean growBody(int needed) {
         if (needed <= body.length) {
             return true;
         }
-        int believed = Math.max(Math.max(needed, BELIEVED_BYTES), 2 * body.length);
-        boolean isMostlyThere = needed > bodyLength / BELIEVED_PART;
-        int capacity = isMostlyThere ? bodyLength : Math.min(believed, bodyLength);
-        if (!mayHold(heldBytes() + capacity - body.length)) {
+        int doubled = Math.max(Math.max(needed, INITIAL_BODY_BYTES), 2 * body.length);
+        boolean allocatesFully = needed > bodyLength / FULL_ALLOCATION_DIVISOR;
+        int capacity = allocatesFully ? bodyLength : Math.min(doubled, bodyLength);
+        if (!reserve(heldBytes() + capacity - body.length)) {
             return false;
         }
         body = Arrays.copyOf(body, capacity);
@@ -354,8 +349,8 @@ public final class RequestDecoder {
             request.add(bodyKind, body);
             return;
         }
-        if (!mayHold(heldBytes() + body.length)) {
-            return; // a copy without the format is made, so there are two for a moment
+        if (!reserve(heldBytes() + body.length)) {
+            return; // stripping the format prefix briefly needs a second copy
         }
         int prefix = TEXT_FORMAT.length;
         boolean isText = Arrays.equals(body, 0, prefix, TEXT_FORMAT, 0, prefix);
@@ -392,11 +387,11 @@ public final class RequestDecoder {
         }
         finished = request;
         finishedBytes = heldBytes();
-        request = NO_REQUEST; // an idle connection must hold neither a payload nor a password
+        request = NO_REQUEST; // an idle connection must not retain a payload or password
         state = State.REQUEST;
     }
 
-    /** Index of the carriage return if the byte after it has come as well, else -1. */
+    /** Returns the index of the carriage return once the following byte has arrived, or else -1. */
     private int lineEnd(ByteBuf in, String problemIfTooLong) throws ProtocolException {
         int end = find('\r', in, problemIfTooLong);
         return end >= 0 && end + 1 < in.writerIndex() ? end : -1;

@@ -1,8 +1,7 @@
 package io.sierra.server.resp;
 
-/** Memory for requests, with one limit for all connections together. */
+/** The memory budget, shared by all connections, from which requests are allocated. */
 public interface RequestMemory {
-    /** Memory without a limit. */
     RequestMemory UNLIMITED =
             new RequestMemory() {
                 @Override
@@ -16,13 +15,8 @@ public interface RequestMemory {
                 }
             };
 
-    /**
-     * Takes memory for a request, for as long as its connection holds it.
-     *
-     * @return false if there is not enough left; nothing is taken then
-     */
+    /** Reserves memory for a request. Returns false, reserving nothing, if too little is left. */
     boolean tryTake(long lengthBytes);
 
-    /** Limit for all connections together. */
     long limitBytes();
 }

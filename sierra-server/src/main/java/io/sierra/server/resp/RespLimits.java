@@ -1,16 +1,14 @@
 package io.sierra.server.resp;
 
 /**
- * Limits of a request.
+ * The size limits of a request. Exceeding one of the first two limits rejects the command, and
+ * exceeding any other is a protocol error.
  *
- * @param maxBulkBytes largest argument, 1 to {@value #LARGEST_BULK_BYTES}; a command with a larger
- *     one is refused
- * @param maxRequestBytes all arguments of one request together, at least {@code maxBulkBytes}; a
- *     command with more is refused
- * @param maxArrayLength most elements of an array, 1 to 2^30 - 1; more is a protocol error
- * @param maxNestingDepth levels of arrays below the request, 0 to 1024; more is a protocol error
- * @param maxInlineBytes longest line, be it an inline command, a length or a number, 64 to 2^24;
- *     more is a protocol error
+ * @param maxBulkBytes maximum size of an argument, 1 to {@value #LARGEST_BULK_BYTES}
+ * @param maxRequestBytes maximum total size of the arguments, at least {@code maxBulkBytes}
+ * @param maxArrayLength maximum number of array elements, 1 to 2^30 - 1
+ * @param maxNestingDepth maximum depth of aggregates within a request, 0 to 1024
+ * @param maxInlineBytes maximum length of an inline command, header or number, 64 to 2^24
  */
 public record RespLimits(
         int maxBulkBytes,
@@ -18,10 +16,10 @@ public record RespLimits(
         int maxArrayLength,
         int maxNestingDepth,
         int maxInlineBytes) {
-    /** Redis's own limit of a bulk string, 512 MiB: beyond it a length is a protocol error. */
+    /** Redis's limit for a bulk string, 512 MiB. A greater length is a protocol error. */
     public static final int LARGEST_BULK_BYTES = 512 << 20;
 
-    /** Arguments of 32 MiB, requests of 128 MiB, the other limits as in Redis. */
+    /** Allows 32 MiB per argument and 128 MiB per request. The other limits match Redis. */
     public static final RespLimits DEFAULT =
             new RespLimits(32 << 20, 128L << 20, 1 << 20, 8, 64 << 10);
 
@@ -33,10 +31,10 @@ public record RespLimits(
         check("max inline bytes", maxInlineBytes, 64, 1 << 24);
     }
 
-    private static void check(String name, long value, long least, long most) {
-        if (value < least || value > most) {
+    private static void check(String name, long value, long min, long max) {
+        if (value < min || value > max) {
             throw new IllegalArgumentException(
-                    name + " must be " + least + " to " + most + ", not " + value);
+                    name + " must be " + min + " to " + max + ", not " + value);
         }
     }
 }

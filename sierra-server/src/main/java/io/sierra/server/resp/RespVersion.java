@@ -1,6 +1,6 @@
 package io.sierra.server.resp;
 
-/** Version of the Redis protocol that a connection gets its replies in. */
+/** The version of the Redis protocol in which a connection's replies are encoded. */
 public enum RespVersion {
     /** No maps, booleans, doubles or pushes; a map is a flat array. */
     RESP2(2),

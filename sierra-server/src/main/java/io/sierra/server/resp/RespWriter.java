@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes replies in the protocol version of their connection. The caller sees to it that a header
- * is followed by as many elements as it promised.
+ * Encodes replies in RESP2 or RESP3. The caller must follow each aggregate header with the declared
+ * number of elements.
  */
 public final class RespWriter {
     private static final int MAX_LONG_DIGITS = 20;
@@ -24,21 +24,20 @@ public final class RespWriter {
     private final RespVersion version;
     private final boolean resp3;
 
-    /** Takes the long values; null if all are copied. */
+    /** Receives large values by reference. Null if all values are copied. */
     private final @Nullable Frames frames;
 
     private final int longFromBytes;
 
-    /** Appends to {@code out}, a buffer of one piece that grows as needed. */
+    /** Creates a writer that appends to {@code out}, a contiguous, growable buffer. */
     public RespWriter(ByteBuf out, RespVersion version) {
         this(out, version, /* frames= */ null, Integer.MAX_VALUE);
     }
 
     /**
-     * Appends to {@code frames}.
+     * Creates a writer that appends to {@code frames}.
      *
-     * @param longFromBytes length from which metadata and payloads are not copied, but read while
-     *     they are sent
+     * @param longFromBytes the size from which metadata and payloads are streamed instead of copied
      */
     public RespWriter(Frames frames, RespVersion version, int longFromBytes) {
         this(frames.bytes(), version, frames, longFromBytes);
@@ -53,42 +52,41 @@ public final class RespWriter {
         this.longFromBytes = longFromBytes;
     }
 
-    /** Protocol version of what is written. */
     public RespVersion version() {
         return version;
     }
 
-    /** Length from which metadata and payloads are not copied, but read while they are sent. */
+    /** Returns the size from which metadata and payloads are streamed instead of copied. */
     public int longFromBytes() {
         return longFromBytes;
     }
 
-    /** Makes room for just as many bytes more: by itself the buffer grows to a power of two. */
+    /** Sizes the buffer for exactly this many more bytes, instead of the next power of two. */
     public void reserve(int lengthBytes) {
         out.capacity(out.writerIndex() + lengthBytes);
     }
 
-    /** A writer to the same place that writes everything as in RESP2. */
+    /** Returns a RESP2 writer for the same buffer. */
     public RespWriter inResp2() {
         return resp3 ? new RespWriter(out, RespVersion.RESP2, frames, longFromBytes) : this;
     }
 
-    /** {@code +text} in both versions. Line ends become blanks. */
+    /** Writes a simple string, replacing line breaks with spaces. */
     public void simple(String text) {
         line('+', text);
     }
 
-    /** {@code -text} in both versions. Line ends become blanks. {@code text} starts with a code. */
+    /** Writes an error, replacing line breaks with spaces. {@code text} starts with the code. */
     public void error(String text) {
         line('-', text);
     }
 
-    /** A word of the server: a simple string in RESP3, a bulk string in RESP2. */
+    /** Writes a map key or push type: a simple string in RESP3, a bulk string in RESP2. */
     public void key(ReplyKey key) {
         out.writeBytes(key.encodedFor(version));
     }
 
-    /** A UUID, lower case and hyphenated: a simple string in RESP3, a bulk string in RESP2. */
+    /** Writes a UUID in canonical form: a simple string in RESP3, a bulk string in RESP2. */
     public void uuid(long mostSignificantBits, long leastSignificantBits) {
         if (resp3) {
             out.writeByte('+');
@@ -100,8 +98,8 @@ public final class RespWriter {
     }
 
     /**
-     * Text of a client where SierraDB has a simple string: one in RESP3 unless it would break the
-     * frame or read as {@code OK}, else a bulk string.
+     * Writes a client-supplied name. Uses a simple string in RESP3, like the Rust server, unless
+     * the name contains a line break or is {@code OK}. Otherwise uses a bulk string.
      */
     public void name(byte[] utf8) {
         if (!resp3 || !isSafeAsSimple(utf8)) {
@@ -113,28 +111,27 @@ public final class RespWriter {
         out.writeShort(CRLF);
     }
 
-    /** {@code $} with these bytes. */
     public void bulk(byte[] bytes) {
         header('$', bytes.length);
         out.writeBytes(bytes);
         out.writeShort(CRLF);
     }
 
-    /** {@code $} with all that can be read from {@code bytes}, which is read to its end. */
+    /** Writes a bulk string, consuming all readable bytes of the buffer. */
     public void bulk(ByteBuf bytes) {
         header('$', bytes.readableBytes());
         out.writeBytes(bytes);
         out.writeShort(CRLF);
     }
 
-    /** The same with all of {@code text}, which is empty afterwards. */
+    /** Writes a bulk string, consuming all of {@code text}. */
     public void bulk(Frames text) {
         header('$', text.lengthBytes());
         frames(text);
         out.writeShort(CRLF);
     }
 
-    /** {@code $} with the text in UTF-8. */
+    /** Writes a bulk string in UTF-8. */
     public void bulk(String text) {
         header('$', ByteBufUtil.utf8Bytes(text));
         ByteBufUtil.writeUtf8(out, text);
@@ -142,25 +139,24 @@ public final class RespWriter {
     }
 
     /**
-     * Begins a bulk string that the caller writes into the returned buffer, up to its limit, and
-     * ends with {@link #endBulk}. Nothing else may be written in between.
+     * Starts a bulk string. The caller must fill the returned buffer to its limit and then call
+     * {@link #endBulk}, without writing anything else in between.
      */
     public ByteBuffer beginBulk(int lengthBytes) {
         header('$', lengthBytes);
         return beginBytes(lengthBytes);
     }
 
-    /** Ends the string that {@link #beginBulk} began. */
     public void endBulk(ByteBuffer filled, int lengthBytes) {
         endBytes(filled, lengthBytes);
         out.writeShort(CRLF);
     }
 
     /**
-     * Writes metadata or a payload.
+     * Writes the raw bytes of metadata or a payload.
      *
-     * @param copy copies it
-     * @param keep keeps it to be read later
+     * @param copy copies a small value into the output
+     * @param keep retains a large value so that it can be streamed later
      */
     void value(int lengthBytes, Consumer<ByteBuffer> copy, Supplier<StoredBytes> keep) {
         if (frames != null && lengthBytes >= longFromBytes) {
@@ -172,37 +168,35 @@ public final class RespWriter {
         }
     }
 
-    /** {@code $} with metadata or a payload, see {@link #value}. */
+    /** Writes metadata or a payload as a bulk string; see {@link #value}. */
     void bulk(int lengthBytes, Consumer<ByteBuffer> copy, Supplier<StoredBytes> keep) {
         header('$', lengthBytes);
         value(lengthBytes, copy, keep);
         out.writeShort(CRLF);
     }
 
-    /** Begins bytes that the caller writes himself and ends with {@link #endBytes}. */
+    /** Reserves bytes that the caller fills before calling {@link #endBytes}. */
     private ByteBuffer beginBytes(int lengthBytes) {
         out.ensureWritable(lengthBytes + Short.BYTES);
         return out.internalNioBuffer(out.writerIndex(), lengthBytes);
     }
 
-    /** Ends the bytes that {@link #beginBytes} began. */
     private void endBytes(ByteBuffer filled, int lengthBytes) {
         assert !filled.hasRemaining() : filled.remaining() + " reserved bytes were not written";
         out.writerIndex(out.writerIndex() + lengthBytes);
     }
 
-    /** Part of a frame that was put together elsewhere; the array is empty afterwards. */
-    void bytes(EventMap.AsciiArray part) {
+    /** Writes pre-encoded bytes and clears the array. */
+    void bytes(EventMapEncoder.AsciiArray part) {
         out.writeBytes(part.array(), 0, part.lengthBytes());
         part.clear();
     }
 
-    /** {@code :value}. */
     public void integer(long value) {
         header(':', value);
     }
 
-    /** A map of {@code size} entries; in RESP2 an array of twice as many elements. */
+    /** Starts a map of {@code size} entries, or in RESP2 an array of twice as many elements. */
     public void mapHeader(int size) {
         if (resp3) {
             header('%', size);
@@ -211,22 +205,21 @@ public final class RespWriter {
         }
     }
 
-    /** An array of {@code size} elements. */
     public void arrayHeader(int size) {
         header('*', size);
     }
 
-    /** A set of {@code size} elements; in RESP2 an array. */
+    /** Starts a set of {@code size} elements, or in RESP2 an array. */
     public void setHeader(int size) {
         header(resp3 ? '~' : '*', size);
     }
 
-    /** A push of {@code size} elements; in RESP2 an array, as pub/sub there has it. */
+    /** Starts a push of {@code size} elements, or in RESP2 an array, as used by pub/sub. */
     public void pushHeader(int size) {
         header(resp3 ? '>' : '*', size);
     }
 
-    /** {@code _}; in RESP2 {@code $-1}. */
+    /** Writes null, or in RESP2 the null bulk string {@code $-1}. */
     public void nullValue() {
         if (resp3) {
             out.writeByte('_');
@@ -236,7 +229,7 @@ public final class RespWriter {
         }
     }
 
-    /** {@code _}; in RESP2 {@code *-1}. */
+    /** Writes null, or in RESP2 the null array {@code *-1}. */
     public void nullArray() {
         if (resp3) {
             nullValue();
@@ -245,7 +238,7 @@ public final class RespWriter {
         }
     }
 
-    /** {@code #t} or {@code #f}; in RESP2 {@code :1} or {@code :0}. */
+    /** Writes a boolean, or in RESP2 the integer 1 or 0. */
     public void bool(boolean value) {
         if (resp3) {
             out.writeByte('#');
@@ -256,7 +249,7 @@ public final class RespWriter {
         }
     }
 
-    /** {@code ,value}, without exponent and superfluous zeros; in RESP2 the same as bulk string. */
+    /** Writes a double without exponent or trailing zeros; in RESP2 as a bulk string. */
     public void number(double value) {
         String text = decimal(value);
         if (resp3) {
@@ -266,7 +259,7 @@ public final class RespWriter {
         }
     }
 
-    /** {@code =} with the format {@code txt}; in RESP2 a bulk string. May have many lines. */
+    /** Writes possibly multi-line text as a verbatim string, or in RESP2 as a bulk string. */
     public void verbatim(String text) {
         if (!resp3) {
             bulk(text);
@@ -278,22 +271,24 @@ public final class RespWriter {
         out.writeShort(CRLF);
     }
 
-    /** Frames that were written elsewhere, in the same version. */
+    /** Copies frames that were already encoded in this writer's protocol version. */
     public void frames(ByteBuf encoded) {
         out.writeBytes(encoded);
     }
 
-    /** The same with their long values; {@code encoded} is empty afterwards. */
+    /** Moves all encoded frames, including their large values, out of {@code encoded}. */
     public void frames(Frames encoded) {
         frames(encoded, encoded.bytes().readableBytes());
     }
 
-    /** The same up to {@code lengthBytes}, in which long values do not count. */
+    /**
+     * Moves the first {@code lengthBytes} of the frames, not counting large values in the length.
+     */
     public void frames(Frames encoded, int lengthBytes) {
         encoded.moveTo(this, lengthBytes);
     }
 
-    /** Adds a long value of other {@link Frames}; takes it over. */
+    /** Appends a large value from other {@link Frames}, and takes ownership of it. */
     void longValue(LongValue value) {
         if (frames != null && value.lengthBytes() >= longFromBytes) {
             frames.add(value);
@@ -321,7 +316,7 @@ public final class RespWriter {
     private void header(char kind, long value) {
         out.ensureWritable(1 + MAX_LONG_DIGITS + Short.BYTES);
         out.writeByte(kind);
-        Decimal.write(value, out);
+        DecimalWriter.write(value, out);
         out.writeShort(CRLF);
     }
 
@@ -331,7 +326,7 @@ public final class RespWriter {
                 return false;
             }
         }
-        // A client library turns the simple string OK into something that is no string.
+        // One client library converts the simple string OK to a non-string value.
         return !(utf8.length == 2 && utf8[0] == 'O' && utf8[1] == 'K');
     }
 

@@ -8,7 +8,7 @@ import io.sierra.storage.read.StreamPage;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
-/** Replies about streams. */
+/** Writes the replies to ESTREAMS and ECOUNT. */
 public final class StreamReplies {
     private static final ReplyKey HAS_MORE = ReplyKey.of("has_more");
     private static final ReplyKey STREAMS = ReplyKey.of("streams");
@@ -23,13 +23,13 @@ public final class StreamReplies {
 
     private StreamReplies() {}
 
-    /** Answers ESTREAMS: a map of 2, the last of which is an array of maps of 3 to 5. */
+    /** Writes the reply to ESTREAMS: {@code has_more} and an array with one map per stream. */
     public static void page(
             StreamPage page, boolean withVersion, boolean withTime, RespWriter writer) {
         page(page, withVersion, withTime, /* withEvents= */ false, writer);
     }
 
-    /** The same, maybe with the number of each stream's events. */
+    /** Writes the reply to ESTREAMS, optionally with each stream's event count. */
     public static void page(
             StreamPage page,
             boolean withVersion,
@@ -46,10 +46,7 @@ public final class StreamReplies {
         }
     }
 
-    /**
-     * Answers ECOUNT: a map of 2 numbers; if they are grouped, of 3 with a map from each name or
-     * day to a number.
-     */
+    /** Writes the reply to ECOUNT: the two totals and, if grouped, the counts per name or day. */
     public static void counts(EventCounts counts, EventGrouping by, RespWriter writer) {
         writer.mapHeader(by == EventGrouping.NONE ? 2 : 3);
         writer.key(STREAMS);

@@ -5,18 +5,17 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** UUIDs as text, straight into a buffer. */
+/** Writes UUIDs as text without allocating. */
 public final class UuidText {
-    /** Characters of a UUID. */
     public static final int LENGTH = 36;
 
     /** The low four bits of each of eight bytes. */
     private static final long NIBBLES = 0x0F0F_0F0F_0F0F_0F0FL;
 
-    /** One in each of eight bytes. */
+    /** The value 1 in each of eight bytes. */
     private static final long ONES = 0x0101_0101_0101_0101L;
 
-    /** Distance of {@code a} from the place right after {@code 9}. */
+    /** The number of ASCII codes between {@code 9} and {@code a}. */
     private static final int GAP_BEFORE_LETTERS = 'a' - '9' - 1;
 
     private static final VarHandle LONG =
@@ -26,7 +25,7 @@ public final class UuidText {
 
     private UuidText() {}
 
-    /** {@value #LENGTH} characters, lower case, hyphenated 8-4-4-4-12. */
+    /** Writes {@value #LENGTH} lower-case characters, hyphenated 8-4-4-4-12. */
     public static void write(long mostSignificantBits, long leastSignificantBits, ByteBuf out) {
         out.ensureWritable(LENGTH);
         long second = digits(mostSignificantBits);
@@ -43,7 +42,6 @@ public final class UuidText {
         out.writeLong(digits(leastSignificantBits));
     }
 
-    /** The same into an array. */
     static void write(long mostSignificantBits, long leastSignificantBits, byte[] out, int offset) {
         long second = digits(mostSignificantBits);
         long third = digits(leastSignificantBits >>> Integer.SIZE);
@@ -59,7 +57,7 @@ public final class UuidText {
         LONG.set(out, offset + 28, digits(leastSignificantBits));
     }
 
-    /** The eight hex digits of the low 32 bits, the first one in the highest byte. */
+    /** Returns the low 32 bits as eight ASCII hex digits, with the first digit in the top byte. */
     private static long digits(long value) {
         long nibbles = Long.expand(value & 0xFFFF_FFFFL, NIBBLES);
         // A nibble of 10 or more carries into the upper half of its byte when 6 is added.

@@ -1,4 +1,7 @@
-/** The Redis protocol: requests from bytes, replies to bytes, and the texts of errors. */
+/**
+ * The Redis protocol (RESP). Start with {@link RequestDecoder} for input and {@link RespWriter} for
+ * output. The {@code …Replies} classes encode events, streams and errors.
+ */
 @NullMarked
 package io.sierra.server.resp;
 

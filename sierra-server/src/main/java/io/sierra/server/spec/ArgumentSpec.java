@@ -4,13 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An argument of a command, in the terms of {@code COMMAND DOCS}.
+ * Describes an argument of a command, as {@code COMMAND DOCS} reports it.
  *
- * @param name of the value or of the group
- * @param type {@code string integer double key pattern unix-time pure-token oneof block}
- * @param token the word before the value, null if there is none
- * @param flags of {@code optional multiple multiple_token}
- * @param arguments of a {@code oneof} or a {@code block}, else empty
+ * @param type one of {@code string integer double key pattern unix-time pure-token oneof block}
+ * @param token the keyword before the value, or null
+ * @param flags any of {@code optional multiple multiple_token}
+ * @param arguments the nested arguments of a {@code oneof} or {@code block}; otherwise empty
  */
 public record ArgumentSpec(
         String name,

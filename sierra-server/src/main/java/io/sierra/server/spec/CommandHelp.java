@@ -5,11 +5,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Text of {@code HELP} about a command's subcommands, from the command table. */
+/** Generates the text of a command's {@code HELP} subcommand from the command table. */
 public final class CommandHelp {
     private CommandHelp() {}
 
-    /** The lines of the text. */
     public static List<String> of(CommandSpec command) {
         List<String> lines = new ArrayList<>();
         String name = command.name().toUpperCase(Locale.ROOT);

@@ -6,22 +6,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Facts about a command, in the terms of {@code COMMAND} and {@code COMMAND DOCS}.
+ * Describes a command, as {@code COMMAND} and {@code COMMAND DOCS} report it.
  *
- * @param name in lower case; of a subcommand without the command's
- * @param implementation class that carries it out, below {@code io.sierra.server.commands}; empty
- *     for subcommands
- * @param arity elements of a request with the name; negative: at least as many
- * @param flags such as {@code readonly}
- * @param firstKey index of the first stream id, 0 if there is none
- * @param lastKey index of the last one, negative: from the end
- * @param keyStep distance of one key to the next
- * @param aclCategories such as {@code @read}; a subcommand without any has the command's
- * @param summary one sentence
- * @param group {@code sierra} for commands on events
- * @param complexity in the number of events and the like
- * @param arguments in order
- * @param subcommands empty for most
+ * @param name the lower-case name; for a subcommand, without the parent's name
+ * @param implementation class name relative to {@code io.sierra.server.commands}; empty for
+ *     subcommands
+ * @param arity the number of request elements including the name; negative for a minimum
+ * @param flags Redis command flags, such as {@code readonly}
+ * @param firstKey the index of the first stream id, or 0 if there is none
+ * @param lastKey the index of the last stream id; negative to count from the end
+ * @param keyStep the distance between stream ids
+ * @param aclCategories such as {@code @read}; if empty, a subcommand inherits its parent's
+ * @param group the documentation group; {@code sierra} for event commands
+ * @param complexity the time complexity, in big-O notation
  */
 public record CommandSpec(
         String name,
@@ -38,12 +35,12 @@ public record CommandSpec(
         List<ArgumentSpec> arguments,
         List<CommandSpec> subcommands) {
 
-    /** Whether a request of {@code count} elements, the name included, can be this command. */
+    /** Returns true if {@code count} elements, including the name, satisfy the arity. */
     public boolean acceptsCount(int count) {
         return arity >= 0 ? count == arity : count >= -arity;
     }
 
-    /** The subcommand of a request; null if it names none. */
+    /** Returns the subcommand that a request names, or null. */
     public @Nullable CommandSpec subcommandOf(Arguments request) {
         for (CommandSpec subcommand : subcommands) {
             if (request.count() > 1 && subcommand.name.equalsIgnoreCase(request.text(1))) {
@@ -53,13 +50,13 @@ public record CommandSpec(
         return null;
     }
 
-    /** This command, followed by its subcommands, named {@code command|name}. */
+    /** Returns this command followed by its subcommands, named {@code command|name}. */
     public List<CommandSpec> withSubcommands() {
         return Stream.concat(Stream.of(this), subcommands.stream().map(sub -> sub.below(this)))
                 .toList();
     }
 
-    /** This subcommand as clients want to see it: named {@code parent|name}, in its group. */
+    /** Returns this subcommand named {@code parent|name}, with its parent's flags and group. */
     public CommandSpec below(CommandSpec parent) {
         return new CommandSpec(
                 parent.name + '|' + name,

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Every command that the server answers, as {@code commands.json} lists them. */
+/** The specifications of all commands, loaded from {@code commands.json}. */
 public final class CommandTable {
     private static final String RESOURCE = "commands.json";
     private static final String FIRST_RELEASE = "0.1.0";
@@ -18,7 +18,7 @@ public final class CommandTable {
     private final Map<String, CommandSpec> commands = new LinkedHashMap<>();
     private final Map<String, String> releases;
 
-    /** Takes the commands, and by name the release of each that is newer than the first release. */
+    /** {@code releases} maps each command added after the first release to its release. */
     CommandTable(List<CommandSpec> commands, Map<String, String> releases) {
         this.releases = releases;
         for (CommandSpec command : commands) {
@@ -26,7 +26,6 @@ public final class CommandTable {
         }
     }
 
-    /** Reads the table from the class path. */
     public static CommandTable load() {
         try (InputStream resource = CommandTable.class.getResourceAsStream(RESOURCE)) {
             if (resource == null) {
@@ -38,10 +37,7 @@ public final class CommandTable {
         }
     }
 
-    /**
-     * The command of this name, letters in any case; subcommands as {@code client|id}. Null if
-     * there is none.
-     */
+    /** Finds a command by case-insensitive name ({@code client|id} for a subcommand), or null. */
     public @Nullable CommandSpec find(String name) {
         String lowerCase = name.toLowerCase(Locale.ROOT);
         int bar = lowerCase.indexOf('|');
@@ -49,7 +45,7 @@ public final class CommandTable {
             return commands.get(lowerCase);
         }
         CommandSpec parent = commands.get(lowerCase.substring(0, bar));
-        return parent == null ? null : findBelow(parent, lowerCase.substring(bar + 1));
+        return parent == null ? null : findSubcommand(parent, lowerCase.substring(bar + 1));
     }
 
     /** The release that added a command. A subcommand has the release of its command. */
@@ -67,7 +63,7 @@ public final class CommandTable {
         return commands.values();
     }
 
-    private static @Nullable CommandSpec findBelow(CommandSpec parent, String name) {
+    private static @Nullable CommandSpec findSubcommand(CommandSpec parent, String name) {
         for (CommandSpec subcommand : parent.subcommands()) {
             if (subcommand.name().equals(name)) {
                 return subcommand.below(parent);

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads {@code commands.json}. Does so without data binding, because every start reads it, and the
- * classes for data binding take almost 0.1 s to load.
+ * Parses {@code commands.json}. Uses the streaming parser because Jackson's data binding classes
+ * would add almost 0.1 s to every startup.
  */
 final class CommandTableReader {
     private final JsonParser json;
@@ -31,12 +31,12 @@ final class CommandTableReader {
         }
     }
 
-    /** Reads the value whose first token is the parser's, up to its last token. */
-    private interface Value<T> {
+    /** Reads a JSON value, from the parser's current token to the value's last token. */
+    private interface ValueReader<T> {
         T read() throws IOException;
     }
 
-    /** The fields of a command or an argument; the table leaves out what is empty. */
+    /** The JSON fields of a command or argument. Empty fields are omitted in the file. */
     private static final class Fields {
         final Map<String, String> scalars = new HashMap<>();
         final Map<String, List<String>> words = new HashMap<>();
@@ -57,15 +57,14 @@ final class CommandTableReader {
             return list == null ? List.of() : list;
         }
 
-        /** Checks that all fields have been taken. */
-        void checkNothingIsLeft() throws IOException {
+        void rejectUnknownFields() throws IOException {
             if (!scalars.isEmpty() || !words.isEmpty()) {
                 throw new IOException("unknown fields " + scalars.keySet() + words.keySet());
             }
         }
     }
 
-    private <T> List<T> list(Value<T> element) throws IOException {
+    private <T> List<T> list(ValueReader<T> element) throws IOException {
         List<T> list = new ArrayList<>();
         for (JsonToken next; (next = json.nextToken()) != JsonToken.END_ARRAY; ) {
             if (next == null) {
@@ -122,7 +121,7 @@ final class CommandTableReader {
                         fields.text("complexity", "O(1)"),
                         fields.arguments,
                         fields.subcommands);
-        fields.checkNothingIsLeft();
+        fields.rejectUnknownFields();
         return command;
     }
 
@@ -136,7 +135,7 @@ final class CommandTableReader {
                         token,
                         fields.words("flags"),
                         fields.arguments);
-        fields.checkNothingIsLeft();
+        fields.rejectUnknownFields();
         return argument;
     }
 }

@@ -1,4 +1,4 @@
-/** Descriptions of all commands, as {@code COMMAND} shows them to clients: {@link CommandTable}. */
+/** Command metadata for {@code COMMAND}, {@code HELP} and ACLs. Start with {@link CommandTable}. */
 @NullMarked
 package io.sierra.server.spec;
 

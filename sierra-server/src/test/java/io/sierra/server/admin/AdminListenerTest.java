@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The admin port with clients that speak HTTP, well or badly. */
+/** Tests the admin port with valid and invalid HTTP requests. */
 @IntegrationTest
 final class AdminListenerTest {
     private static final InetSocketAddress ANY_PORT =
@@ -55,7 +55,7 @@ final class AdminListenerTest {
         server.close();
     }
 
-    /** Answers on one connection, which the client ends. */
+    /** Sends requests on one connection, half-closes it, and returns all responses. */
     private String send(String... requests) throws IOException {
         try (Socket socket = connect()) {
             socket.getOutputStream()
@@ -88,7 +88,7 @@ final class AdminListenerTest {
     }
 
     @Test
-    void health_ofANodeThatServes_isGood() throws IOException {
+    void healthyNode_isLiveAndReady() throws IOException {
         assertThat(get("/health/live"))
                 .startsWith("HTTP/1.1 200 OK\r\n")
                 .endsWith("\r\n\r\nlive\n");
@@ -98,7 +98,7 @@ final class AdminListenerTest {
     }
 
     @Test
-    void ready_saysWhyNot() throws IOException {
+    void unreadyNode_returns503WithTheReason() throws IOException {
         SomeCluster cluster = new SomeCluster();
         node.join(cluster.status());
         assertThat(get("/health/ready")).startsWith("HTTP/1.1 200 ");
@@ -129,7 +129,7 @@ final class AdminListenerTest {
     }
 
     @Test
-    void metrics_countWhatClientsDo() throws IOException {
+    void metrics_countClientActivity() throws IOException {
         SomeCluster cluster = new SomeCluster();
         cluster.lags = List.of(7L, 0L, 0L);
         node.backPressure().increment(BackPressureCounts.Cause.TOMBSTONES);
@@ -163,7 +163,7 @@ final class AdminListenerTest {
     }
 
     @Test
-    void metrics_areAskedOfTheLeaders_beforeTheFirstRequest() throws Exception {
+    void eventCounts_areRequestedFromLeadersBeforeTheFirstScrape() throws Exception {
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
         try (FakeNode follower = new FakeNode()) {
             follower.follow((receiver, partitionId) -> asked.add(partitionId));
@@ -179,7 +179,7 @@ final class AdminListenerTest {
     }
 
     @Test
-    void metrics_areInOpenMetricsForThoseWhoPreferIt() throws IOException {
+    void metrics_useOpenMetricsIfTheAcceptHeaderPrefersIt() throws IOException {
         String text =
                 send(
                         request(
@@ -209,7 +209,7 @@ final class AdminListenerTest {
     }
 
     @Test
-    void head_isAsGetWithoutTheBody() throws IOException {
+    void head_returnsTheGetResponseWithoutABody() throws IOException {
         String answers = send(request("HEAD", "/health/live"), request("GET", "/health/live"));
 
         assertThat(answers.split("HTTP/1.1 200 OK\r\n", -1))
@@ -218,7 +218,7 @@ final class AdminListenerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"POST", "PUT", "DELETE", "PATCH", "OPTIONS"})
-    void otherMethods_areRefused(String method) throws IOException {
+    void methodsOtherThanGetAndHead_areRejected(String method) throws IOException {
         assertThat(send(request(method, "/metrics", "Content-Length: 1\r\n"), "x"))
                 .startsWith("HTTP/1.1 405 ")
                 .contains("allow: GET, HEAD\r\n")
@@ -226,7 +226,7 @@ final class AdminListenerTest {
     }
 
     @Test
-    void whatIsTooLongOrNoHttp_isRefused() throws IOException {
+    void oversizedOrInvalidRequests_areRejected() throws IOException {
         String much = "x".repeat(100_000);
 
         assertThat(send("GET /" + much)).startsWith("HTTP/1.1 414 ");
@@ -237,9 +237,11 @@ final class AdminListenerTest {
         assertThat(get("/health/live")).startsWith("HTTP/1.1 200 ");
     }
 
-    /** Six browsers may fill the limit, but the probe of Kubernetes has to get through. */
+    /**
+     * Six browsers can reach the connection limit, but a Kubernetes probe must still get through.
+     */
     @Test
-    void tooManyConnections_theLongestSilentOneGoes() throws IOException {
+    void connectionLimit_evictsTheLeastRecentlyUsedConnection() throws IOException {
         List<Socket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < 32; i++) {

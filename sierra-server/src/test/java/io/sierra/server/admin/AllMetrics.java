@@ -30,11 +30,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** Brings nodes into states in which they report their conditional metrics, too. */
+/** Puts nodes into the states that make them report every metric, including conditional metrics. */
 public final class AllMetrics {
     private AllMetrics() {}
 
-    /** Scrapes a fake cluster node and a node with a disk; returns both pages in one text. */
+    /** Scrapes a fake cluster node and a real standalone node, and concatenates the results. */
     public static String scrape(Path directory) throws Exception {
         TestIdentity identity = TestIdentity.create(directory, "server");
         TlsContext tls =
@@ -54,7 +54,7 @@ public final class AllMetrics {
         }
     }
 
-    /** Stores a group with a member that hangs in this process, and one that has timed out. */
+    /** Stores a consumer group with a stalled member on this node and a past member timeout. */
     private static void appendTroubledGroup(Node node) {
         long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
         Group group =
@@ -88,8 +88,9 @@ public final class AllMetrics {
 
     private static String pageOf(Node node, FrontEndStatus frontEnd) throws IOException {
         GroupStatus workers = new GroupStatus(StreamId.of("s"), "g", 0, 0, 0, 0, 0);
-        Page page =
-                new Metrics(node, () -> frontEnd, () -> List.of(workers)).page(/* accept= */ "");
+        AdminResponse page =
+                new MetricsEndpoint(node, () -> frontEnd, () -> List.of(workers))
+                        .page(/* accept= */ "");
         return new String(page.body(), StandardCharsets.UTF_8);
     }
 }

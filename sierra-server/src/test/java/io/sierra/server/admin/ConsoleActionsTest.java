@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Appends, consumer group actions and system streams in the console. */
+/** Tests appends, consumer group actions and system streams in the console. */
 @SystemTest
 final class ConsoleActionsTest {
     private static final String STREAM = "<i>客户";
@@ -65,7 +65,7 @@ final class ConsoleActionsTest {
     }
 
     @Test
-    void systemStreams_areHiddenUnlessRequested_andHashesAlways() throws IOException {
+    void systemStreamsAreHiddenByDefault_andPasswordHashesAreAlwaysHidden() throws IOException {
         String hash = "5e88".repeat(16);
         client.call("ACL", "SETUSER", "ann", "on", "#" + hash);
         browser.open(server.page() + "#/events");

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The console's files and its connection, with a client that sends what it likes. */
+/** Tests the console's files and WebSocket with raw HTTP requests. */
 @IntegrationTest
 final class ConsoleConnectionTest {
     private static final String UPGRADE =
@@ -73,7 +73,7 @@ final class ConsoleConnectionTest {
         socket.close();
     }
 
-    /** The answer up to the end of its headers. */
+    /** Sends a GET request and returns the response up to the end of its headers. */
     private String headersOf(String path, String... headers) throws IOException {
         send(
                 ("GET " + path + " HTTP/1.1\r\n" + String.join("", headers) + "\r\n")
@@ -101,7 +101,7 @@ final class ConsoleConnectionTest {
     }
 
     @Test
-    void connection_speaksTheProtocolOfClients_inMessages() throws IOException {
+    void webSocket_carriesRespAcrossMessageBoundaries() throws IOException {
         assertThat(upgrade())
                 .startsWith("HTTP/1.1 101 ")
                 .contains("sec-websocket-accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n");
@@ -118,21 +118,21 @@ final class ConsoleConnectionTest {
 
     private String upgrade() throws IOException {
         return headersOf(
-                ConsoleConnection.PATH,
+                ConsoleWebSocketUpgrader.PATH,
                 "Host: " + host + "\r\n",
                 "Origin: http://" + host + "\r\n",
                 UPGRADE);
     }
 
-    /** Answers to its pings would pile up otherwise. */
+    /** Otherwise the replies to the client's WebSocket pings would accumulate without limit. */
     @Test
-    void connection_thatHasQuitAndReadsNothing_isNotReadEither() throws Exception {
+    void clientThatQuitAndStoppedReading_getsBackPressure() throws Exception {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "long", "E", "PAYLOAD", "x".repeat(1 << 20));
         }
         upgrade();
         ByteArrayOutputStream requests = new ByteArrayOutputStream();
-        for (int i = 0; i < 30; i++) { // more than the sockets take
+        for (int i = 0; i < 30; i++) { // more than the socket buffers hold
             requests.writeBytes(masked(RespClient.request("ESCAN", "long", "-", "+")));
         }
         requests.writeBytes(masked(RespClient.request("QUIT")));
@@ -149,7 +149,7 @@ final class ConsoleConnectionTest {
                             sent.incrementAndGet();
                         }
                     } catch (IOException _) {
-                        // The test is over.
+                        // The socket is closed at the end of the test.
                     }
                 });
         int before;
@@ -159,9 +159,9 @@ final class ConsoleConnectionTest {
         assertThat(sender.isAlive()).as("the server has stopped reading").isTrue();
     }
 
-    /** The clients' port closes them, too. */
+    /** Matches the behavior of the client port. */
     @Test
-    void connection_thatCannotBeServed_isClosed() throws IOException {
+    void connection_whoseSetupFails_isClosed() throws IOException {
         AtomicBoolean isBroken = new AtomicBoolean();
         FakeNode fake = new FakeNode();
         Node node =
@@ -185,7 +185,7 @@ final class ConsoleConnectionTest {
         }
     }
 
-    /** A binary message as browsers send it, with a mask that changes nothing. */
+    /** Encodes a short binary WebSocket message with an all-zero mask. */
     private static byte[] masked(String text) {
         return ("\u0082" + (char) (0x80 | text.length()) + "\0\0\0\0" + text)
                 .getBytes(StandardCharsets.ISO_8859_1);
@@ -198,11 +198,11 @@ final class ConsoleConnectionTest {
         "null, ",
         "http://attacker.example:19090, attacker.example:19090"
     })
-    void connection_ofAnotherSite_isRefused(String origin, @Nullable String otherHost)
+    void crossOriginConnection_isRejected(String origin, @Nullable String otherHost)
             throws IOException {
         assertThat(
                         headersOf(
-                                ConsoleConnection.PATH,
+                                ConsoleWebSocketUpgrader.PATH,
                                 "Host: " + (otherHost == null ? host : otherHost) + "\r\n",
                                 "Origin: " + origin + "\r\n",
                                 UPGRADE))
@@ -210,36 +210,36 @@ final class ConsoleConnectionTest {
     }
 
     @Test
-    void keyOfATab_isServedOnlyForItsId_andUnderAKnownHostName() throws IOException {
+    void tabKey_requiresTheTabIdAndAnAllowedHost() throws IOException {
         String id = "0123456789abcdef".repeat(2);
-        String tab = TabKeys.HEADER + ": " + id + "\r\n";
+        String tab = TabKeyStore.HEADER + ": " + id + "\r\n";
         String own = "Host: " + host + "\r\n";
-        assertThat(headersOf(TabKeys.PATH, own, tab)).startsWith("HTTP/1.1 404 ");
+        assertThat(headersOf(TabKeyStore.PATH, own, tab)).startsWith("HTTP/1.1 404 ");
         String origin = "Origin: http://" + host + "\r\n";
-        assertThat(headersOf(ConsoleConnection.PATH + "?tab=" + id, own, origin, UPGRADE))
+        assertThat(headersOf(ConsoleWebSocketUpgrader.PATH + "?tab=" + id, own, origin, UPGRADE))
                 .contains("HTTP/1.1 101 ");
 
         try (Socket _ = socket) {
             connect();
-            assertThat(headersOf(TabKeys.PATH, own)).startsWith("HTTP/1.1 404 ");
-            assertThat(headersOf(TabKeys.PATH, "Host: other.example\r\n", tab))
+            assertThat(headersOf(TabKeyStore.PATH, own)).startsWith("HTTP/1.1 404 ");
+            assertThat(headersOf(TabKeyStore.PATH, "Host: other.example\r\n", tab))
                     .contains("HTTP/1.1 403 ");
-            assertThat(headersOf(TabKeys.PATH, own, tab))
+            assertThat(headersOf(TabKeyStore.PATH, own, tab))
                     .contains("HTTP/1.1 200 ", "cache-control: no-store")
                     .doesNotContainIgnoringCase("access-control");
         }
     }
 
     @Test
-    void connection_withoutOrigin_isRefused() throws IOException {
-        assertThat(headersOf(ConsoleConnection.PATH, "Host: " + host + "\r\n", UPGRADE))
+    void connectionWithoutOrigin_isRejected() throws IOException {
+        assertThat(headersOf(ConsoleWebSocketUpgrader.PATH, "Host: " + host + "\r\n", UPGRADE))
                 .startsWith("HTTP/1.1 403 ");
-        assertThat(headersOf(ConsoleConnection.PATH, "Host: " + host + "\r\n"))
+        assertThat(headersOf(ConsoleWebSocketUpgrader.PATH, "Host: " + host + "\r\n"))
                 .contains("HTTP/1.1 400 ");
     }
 
     @Test
-    void page_isForBrowsersThatCallItByAKnownName() throws IOException {
+    void indexPage_requiresAnAllowedHostAndSetsSecurityHeaders() throws IOException {
         String html = "Accept: text/html\r\n";
         assertThat(headersOf("/", "Host: attacker.example\r\n", html)).startsWith("HTTP/1.1 403 ");
         socket.getInputStream().skipNBytes(socket.getInputStream().available());
@@ -258,15 +258,15 @@ final class ConsoleConnectionTest {
             strings = {
                 "/console/",
                 "/console/package-info.class",
-                "/console/../AdminPages.class",
+                "/console/../AdminRouter.class",
                 "/console/none.js"
             })
-    void otherFiles_areNotThere(String path) throws IOException {
+    void unknownPaths_return404(String path) throws IOException {
         assertThat(headersOf(path, "Host: " + host + "\r\n")).startsWith("HTTP/1.1 404 ");
     }
 
     @Test
-    void worker_reachesNobody() throws IOException {
+    void workerPolicy_forbidsNetworkAccess() throws IOException {
         assertThat(headersOf("/console/fold-worker.js", "Host: " + host + "\r\n"))
                 .contains("default-src 'none'; script-src 'unsafe-eval'; ");
     }

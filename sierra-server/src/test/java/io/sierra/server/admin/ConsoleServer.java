@@ -14,9 +14,9 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** A real server with its console, in a directory that its test deletes. */
+/** Runs a real server with its console. The test deletes the data directory. */
 final class ConsoleServer implements AutoCloseable {
-    /** Events of a pipeline that is sent at once. */
+    /** The number of appends per pipeline. */
     private static final int BATCH = 1000;
 
     private final Node node;
@@ -27,7 +27,7 @@ final class ConsoleServer implements AutoCloseable {
         this(LocalNode.open(NodeOptions.in(directory)), access);
     }
 
-    /** Serves the node and closes it, too. */
+    /** Serves the node, and closes it with the server. */
     ConsoleServer(Node node, AccessOptions access) throws IOException {
         this(node, access, new TestServer.Settings());
     }
@@ -46,17 +46,17 @@ final class ConsoleServer implements AutoCloseable {
                         server::takeOver);
     }
 
-    /** URL for a browser. */
+    /** Returns the console's URL. */
     String page() {
         return "http://127.0.0.1:" + admin.localAddress().getPort() + "/";
     }
 
-    /** An ordinary client. */
+    /** Opens a RESP connection to the client port. */
     RespClient client() throws IOException {
         return new RespClient(server.localAddress());
     }
 
-    /** Appends events {@code {"n": 0}}, … to streams in turn. */
+    /** Appends events with the payloads {@code {"n": 0}}, … to the streams in round-robin order. */
     void append(int events, int streams) throws IOException {
         try (RespClient client = client()) {
             for (int i = 0; i < events; i += BATCH) {

@@ -25,12 +25,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console as people use it, in a browser. */
+/** Tests the web console in a real browser. */
 @SystemTest
 final class ConsoleTest {
     private static final int EVENTS = 30_000;
 
-    /** Session storage, and its ciphertext read as text. */
+    /** A script that returns the saved login from session storage, and its ciphertext as text. */
     private static final String STORED_TEXT =
             "sessionStorage.login +"
                     + " String.fromCharCode(...JSON.parse(sessionStorage.login).ciphertext)";
@@ -58,7 +58,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void streams_areFoundWhileOneTypes_andShowTheirEvents() {
+    void streamSearch_filtersWhileTypingAndOpensEvents() {
         browser.open(server.page());
         browser.await(".streams .said", "streams");
 
@@ -77,14 +77,14 @@ final class ConsoleTest {
     }
 
     @Test
-    void addressOfAnEvent_showsItsRow() {
+    void eventUrl_selectsTheEventsRow() {
         browser.open(server.page() + "#/streams/user-0123?event=3");
 
         browser.await(".timeline [aria-current]", "n: 1023");
     }
 
     @Test
-    void keyboard_findsItsWayInANarrowWindow() {
+    void keyboardFocus_followsNavigationInANarrowWindow() {
         browser.look(390, 844, /* isDark= */ false);
         browser.open(server.page() + "#/streams?prefix=user-012");
         browser.await(".streams .said", "10 streams");
@@ -100,7 +100,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void listOfAMillion_hasOnlyTheRowsThatAreSeen() {
+    void listOfAMillionRows_rendersOnlyTheVisibleRows() {
         browser.open(server.page());
         browser.await(".streams .said", "streams");
         String list =
@@ -130,7 +130,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void markupInAnEvent_isText() throws IOException {
+    void htmlInAnEvent_isShownAsText() throws IOException {
         String markup = "<img src=x onerror=\"document.title='run'\"><script>alert(1)</script>";
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "markup", markup, "PAYLOAD", markup, "METADATA", markup);
@@ -147,7 +147,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void streams_areFoundByAnyPartOfTheirName_inAnyAlphabet() throws IOException {
+    void streamSearch_matchesUnicodeSubstrings() throws IOException {
         try (RespClient client = server.client()) {
             client.call(
                     "EAPPEND",
@@ -170,7 +170,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void streamsOfOneName_showTheirKeys_andEachIsOpened() throws IOException {
+    void streamsWithTheSameId_areDistinguishedByPartitionKey() throws IOException {
         String key = "11111111-1111-4111-8111-111111111111";
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "twin", "Elder");
@@ -190,13 +190,13 @@ final class ConsoleTest {
         browser.await(".event h2", "Alone");
     }
 
-    /** The client of the tests sends a byte for each letter. */
+    /** Encodes text as UTF-8 for the test client, which sends one byte per character. */
     private static String asBytes(String text) {
         return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
     @Test
-    void pastedId_findsItsEvent() throws IOException {
+    void pastedEventId_opensTheEvent() throws IOException {
         String id = "0198c0de-0000-7000-8000-00000000beef";
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "found-by-id", "Found", "EVENT_ID", id);
@@ -214,7 +214,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void events_beginWithTheLast_andGoOnWithNewOnes() throws IOException {
+    void eventList_showsStoredEventsAndUpdatesLive() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "live-0", "Wanted", "PAYLOAD", "before");
             browser.open(server.page() + "#/live?prefix=live-&names=Wanted");
@@ -239,7 +239,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void search_findsATextInAllStreams_andSaysHowFarItIs() {
+    void search_findsTextAcrossAllStreams() {
         browser.open(server.page() + "#/events?find=%22n%22%3A%2017%7D");
 
         browser.await(".events .said", "1 event, updating live");
@@ -248,7 +248,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void search_findsStreamIds_inStoredEventsAndInNewOnes() throws IOException {
+    void search_matchesStreamIdsOfStoredAndLiveEvents() throws IOException {
         try (RespClient client = server.client()) {
             client.callWithText("EAPPEND", "Maßband-客户-1", "Stored");
             browser.open(server.page() + "#/events");
@@ -265,7 +265,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void search_inAStream_findsWhatIsBehindTheBeginningOfAnEvent() throws IOException {
+    void searchInAStream_matchesTextBeyondThePreview() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "haystack", "Hidden", "PAYLOAD", "x".repeat(9_000) + "Needle");
             client.call("EAPPEND", "haystack", "Plain", "PAYLOAD", "hay");
@@ -277,9 +277,9 @@ final class ConsoleTest {
         assertThat(browser.textOf(".timeline .rows")).contains("Hidden").doesNotContain("Plain");
     }
 
-    /** Two simulated partitions of a million events each, of which only the newest has the text. */
+    /** Simulates two partitions of a million events each, where only the newest event matches. */
     @Test
-    void search_showsANewEvent_longBeforeAllAreSearched() {
+    void search_showsARecentMatchBeforeScanningAllEvents() {
         browser.open(server.page());
         browser.await(".streams .said", "streams");
         String search =
@@ -308,7 +308,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void copy_beginsDuringTheClick_andSaysIfItFails() throws IOException {
+    void copy_startsSynchronouslyAndReportsFailure() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "copied", "Grown", "PAYLOAD", "x".repeat(3 << 20));
         }
@@ -337,7 +337,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void eventsOfOneCorrelation_areShownInTheirOrder() throws IOException {
+    void eventsWithTheSameCorrelationId_areListedInOrder() throws IOException {
         try (RespClient client = server.client()) {
             for (String stream : List.of("cause-order", "cause-payment", "cause-parcel")) {
                 client.call(
@@ -355,7 +355,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void differences_areThoseToAnEventOfTheSameName() throws IOException {
+    void diff_comparesWithAnEventOfTheSameName() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "prices", "Priced", "PAYLOAD", "{\"cents\": 1250}");
             client.call("EAPPEND", "prices", "Sold", "PAYLOAD", "{\"cents\": 1}");
@@ -373,7 +373,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void event_isErased_onceItsStreamIsTyped() throws IOException {
+    void erasingAnEvent_requiresTypingTheStreamId() throws IOException {
         try (RespClient client = server.client()) {
             for (String name : List.of("Ann", "Bob", "Cleo")) {
                 client.call(
@@ -400,7 +400,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void stream_isErased_upToItsLastVersion() throws IOException {
+    void erasingAStream_sparesEventsAppendedAfterTheDialogOpened() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "erase-all", "Named", "PAYLOAD", "Ann");
             client.call("EAPPEND", "erase-all", "Named", "PAYLOAD", "Bob");
@@ -423,14 +423,14 @@ final class ConsoleTest {
     }
 
     @Test
-    void userWithoutTheRight_isNotOfferedToErase(@TempDir Path directory) throws IOException {
+    void userWithoutPermission_seesNoEraseButton(@TempDir Path directory) throws IOException {
         AccessOptions access = new AccessOptions("open sesame", null, null, true);
-        try (ConsoleServer closed = new ConsoleServer(directory, access);
-                RespClient client = closed.client()) {
+        try (ConsoleServer protectedServer = new ConsoleServer(directory, access);
+                RespClient client = protectedServer.client()) {
             client.call("AUTH", "open sesame");
             client.call("EAPPEND", "user-1", "Named", "PAYLOAD", "Ann");
             client.call("ACL", "SETUSER", "writer", "on", ">secret", "~*", "+@all", "-@erase");
-            browser.open(closed.page() + "#/streams/user-1?event=0");
+            browser.open(protectedServer.page() + "#/streams/user-1?event=0");
             browser.await("h1", "Log in");
             browser.type("input[name=user]", "writer");
             browser.type("input[type=password]", "secret");
@@ -441,9 +441,9 @@ final class ConsoleTest {
         }
     }
 
-    /** The page must stay responsive: showing all of the event takes a browser a minute. */
+    /** Rendering the whole event would block the browser for a minute. */
     @Test
-    void largeEvent_beginsAtOnce() throws IOException {
+    void largeEvent_isShownTruncated() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "large", "Grown", "PAYLOAD", "[" + "1,".repeat(4 << 20) + "1]");
         }
@@ -460,7 +460,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void newEvents_doNotMoveTheOneThatHasTheFocus() throws IOException {
+    void liveEvents_doNotMoveTheKeyboardFocus() throws IOException {
         browser.open(server.page() + "#/events?prefix=focus-");
         browser.await(".events .said", "No events yet");
         try (RespClient client = server.client()) {
@@ -475,9 +475,9 @@ final class ConsoleTest {
         assertThat(browser.evaluate("document.activeElement.innerText")).startsWith("focus-1");
     }
 
-    /** A simulated end, because the server of all tests cannot stop. */
+    /** Simulates the shutdown, because the server is shared by all tests. */
     @Test
-    void events_sayInWordsWhyTheyEnded() {
+    void liveEventList_showsTheErrorThatEndedIt() {
         browser.open(server.page() + "#/events");
         browser.await(".events .said", "updating live");
 
@@ -500,9 +500,9 @@ final class ConsoleTest {
         browser.await(".events .problem", "ACTORSTOPPED server is shutting down");
     }
 
-    /** The time 02:30 comes twice in that night, and both look the same. */
+    /** Daylight saving time ends that night, so 02:30 occurs twice. */
     @Test
-    void times_areThoseOfTheUser() {
+    void times_useTheBrowserTimeZoneOrUtc() {
         browser.timeZone("Europe/Berlin");
         browser.open(server.page());
         browser.await("#zone", "Europe/Berlin");
@@ -527,7 +527,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void stateOfAStream_isOneClickAway() throws IOException {
+    void stateLink_showsTheFoldedStateOfAStream() throws IOException {
         try (RespClient client = server.client()) {
             client.call(
                     "EAPPEND", "basket", "Filled", "PAYLOAD", "{\"apples\": 2, \"of\": \"Ana\"}");
@@ -544,7 +544,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void fold_runsOverAllEvents_andBackToAnyOfThem() {
+    void fold_processesAllEventsAndCanRewind() {
         browser.open(
                 server.page()
                         + "#/state?prefix=user-&code=(state%3D0,event)%3D%3Estate%2Bevent.payload.n");
@@ -562,7 +562,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void fold_getsEachFieldAsItIs_andTellsWhereItFails() throws IOException {
+    void fold_receivesAllEventFieldsAndReportsTheFailingEvent() throws IOException {
         String id = "0198c0de-0000-7000-8000-00000000f01d";
         try (RespClient client = server.client()) {
             client.callWithText(
@@ -604,7 +604,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void eventOfAReply_isReadInOneStep_andTheSameWhereverItIsCut() throws IOException {
+    void respReader_decodesEventsIdenticallyAtEverySplitPoint() throws IOException {
         String reply;
         try (RespClient client = server.client()) {
             client.call("HELLO", "3");
@@ -636,7 +636,7 @@ final class ConsoleTest {
         assertThat(browser.evaluate(readings)).isEqualTo("1,true,Größe,Next");
     }
 
-    /** Best of three runs: others may use the machine. */
+    /** Returns the best of up to three runs, because the machine may be shared. */
     private static double bestSecondsOfFold() {
         double best = Double.MAX_VALUE;
         for (int i = 0; i < 3 && best >= 3; i++) {
@@ -648,14 +648,14 @@ final class ConsoleTest {
         return best;
     }
 
-    /** Times on a busy machine say nothing about the console. */
+    /** Returns true if the load is low enough for timings to be meaningful. */
     private static boolean isMachineFree() {
         OperatingSystemMXBean system = ManagementFactory.getOperatingSystemMXBean();
         return system.getSystemLoadAverage() < 2 * system.getAvailableProcessors();
     }
 
     @Test
-    void fold_reachesNobody_andCanBeStopped() {
+    void fold_hasNoNetworkAccessAndCanBeStopped() {
         String page = server.page() + "#/state?stream=user-0001&code=";
 
         browser.open(page + "async()=>fetch('/metrics')");
@@ -676,7 +676,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void consumers_tellWhoIsBehind_andWaitsForItself() throws IOException {
+    void consumersPage_showsLagAndAFullWindow() throws IOException {
         try (RespClient mailer = server.client()) {
             mailer.call("HELLO", "3", "SETNAME", "mailer");
             mailer.call("ESUB", "user-0001", "FROM", "0", "WINDOW", "10");
@@ -697,9 +697,9 @@ final class ConsoleTest {
         browser.await("[aria-label='Events by name'] tbody", "Counted\t30,000");
     }
 
-    /** The cluster exists only in the text of INFO. */
+    /** Simulates the cluster through the text of INFO. */
     @Test
-    void health_tellsOfNodesAndLeaders() throws IOException {
+    void healthPage_showsNodesAndLeaders() throws IOException {
         String info;
         try (FakeNode node = new FakeNode()) {
             SomeCluster cluster = new SomeCluster();
@@ -739,10 +739,10 @@ final class ConsoleTest {
     }
 
     @Test
-    void login_isAskedFor_andCounts(@TempDir Path directory) throws IOException {
+    void login_isRequiredAndSurvivesAReload(@TempDir Path directory) throws IOException {
         AccessOptions access = new AccessOptions("open sesame", null, null, true);
-        try (ConsoleServer closed = new ConsoleServer(directory, access)) {
-            browser.open(closed.page());
+        try (ConsoleServer protectedServer = new ConsoleServer(directory, access)) {
+            browser.open(protectedServer.page());
             browser.await("h1", "Log in");
             browser.type("input[type=password]", "wrong");
             browser.click(".login button");
@@ -753,7 +753,7 @@ final class ConsoleTest {
 
             browser.await(".streams .said", "There are no streams yet");
 
-            browser.open(closed.page());
+            browser.open(protectedServer.page());
             browser.await(".streams .said", "There are no streams yet");
             assertThat(browser.evaluate(STORED_TEXT)).isNotEmpty().doesNotContain("sesame");
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trimming and rules in the console. */
+/** Tests trimming and retention policies in the console. */
 @SystemTest
 final class ExpiryConsoleTest {
     private static final String STREAM = "<b>größe";
@@ -68,7 +68,7 @@ final class ExpiryConsoleTest {
     }
 
     @Test
-    void stream_isTrimmedAsTheQuestionSays() throws IOException {
+    void trim_deletesExactlyTheEventsNamedInTheDialog() throws IOException {
         browser.open(server.page() + "#/streams/" + URLEncoder.encode(STREAM, UTF_8));
         browser.await(".timeline .trim:not([hidden])", "Trim");
 
@@ -94,7 +94,8 @@ final class ExpiryConsoleTest {
         browser.click("dialog button[type=button]");
         browser.click(".timeline .trim");
         browser.await("dialog", "No events will be deleted.");
-        browser.type("dialog [name=number]", "-1"); // must not block the form once it is hidden
+        browser.type(
+                "dialog [name=number]", "-1"); // an invalid hidden field must not block the form
         choose("dialog select", "all");
         assertThat(browser.textOf("dialog"))
                 .contains("versions 3 to 5", "snapshots")
@@ -107,7 +108,7 @@ final class ExpiryConsoleTest {
     }
 
     @Test
-    void versionBeyondTheEnd_cannotBeConfirmed() {
+    void trimBeyondTheLastVersion_cannotBeConfirmed() {
         browser.open(server.page() + "#/streams/" + URLEncoder.encode(STREAM, UTF_8));
         browser.await(".timeline .trim:not([hidden])", "Trim");
         browser.click(".timeline .trim");
@@ -140,8 +141,8 @@ final class ExpiryConsoleTest {
     }
 
     @Test
-    void nodeThatWaitsForItsClock_showsTheRemedy() throws Exception {
-        Files.writeString(directory.resolve("clock.txt"), "corrupt"); // counts as a jump
+    void clockJump_showsHowToResumeRetention() throws Exception {
+        Files.writeString(directory.resolve("clock.txt"), "corrupt"); // treated as a clock jump
         client.call("ERETAIN", "t-*", "DAYS", "3");
         browser.open(server.page() + "#/health");
         browser.await(".notes", "send ERETAIN CLOCK");
@@ -151,7 +152,7 @@ final class ExpiryConsoleTest {
     }
 
     @Test
-    void rules_areAddedAndRemoved_afterAQuestion() throws IOException {
+    void retentionPolicies_areAddedAndRemovedAfterConfirmation() throws IOException {
         String pattern = "<b>grö*";
         client.callWithText("XADD", "客户", "MAXLEN", "5", "*", "a", "1");
         browser.open(server.page() + "#/retention");

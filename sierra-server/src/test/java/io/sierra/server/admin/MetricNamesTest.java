@@ -13,10 +13,10 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Dashboard, alerts and manual name only metrics that a server has. */
+/** Tests that the dashboard, alerts and manual refer only to metrics that the server exports. */
 @IntegrationTest
 final class MetricNamesTest {
-    private static final List<String> READERS =
+    private static final List<String> REFERENCING_FILES =
             List.of(
                     "../deploy/grafana/sierradb.json",
                     "../deploy/prometheus/sierradb.rules.yml",
@@ -30,14 +30,14 @@ final class MetricNamesTest {
     @TempDir Path directory;
 
     @Test
-    void namesThatAreAskedFor_areThere() throws Exception {
-        Set<String> told = namesIn(AllMetrics.scrape(directory));
-        for (String reader : READERS) {
-            Set<String> asked = namesIn(Files.readString(Path.of(reader)));
-            // Not a metric: the package, and what a counter is called in the manual.
-            asked.removeIf(name -> name.startsWith("sierradb_0"));
-            assertThat(told).as(reader).containsAll(asked);
-            assertThat(asked).as(reader).isNotEmpty();
+    void referencedMetrics_areExported() throws Exception {
+        Set<String> exported = namesIn(AllMetrics.scrape(directory));
+        for (String reader : REFERENCING_FILES) {
+            Set<String> referenced = namesIn(Files.readString(Path.of(reader)));
+            // Names such as sierradb_0… are package file names, not metrics.
+            referenced.removeIf(name -> name.startsWith("sierradb_0"));
+            assertThat(exported).as(reader).containsAll(referenced);
+            assertThat(referenced).as(reader).isNotEmpty();
         }
     }
 

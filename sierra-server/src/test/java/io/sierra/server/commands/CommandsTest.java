@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The table of commands, and the reply to {@code COMMAND}. */
+/** Tests the command table and the reply to {@code COMMAND}. */
 @IntegrationTest
 class CommandsTest {
     private static final Set<String> WRITES =
@@ -41,7 +41,7 @@ class CommandsTest {
     private final CommandTable table = CommandTable.load();
 
     @Test
-    void find_anyCase_isTheCommand() throws IOException {
+    void commandNames_areCaseInsensitive() throws IOException {
         try (RealServer server = new RealServer()) {
             for (String name : table.names()) {
                 String mixed = name.substring(0, 2) + name.substring(2).toUpperCase(Locale.ROOT);
@@ -72,9 +72,9 @@ class CommandsTest {
         }
     }
 
-    /** Replies of {@code COMMAND}: name, arity, flags, and more. */
+    /** Each element of the reply starts with the name, arity and flags. */
     @Test
-    void command_listsWhatIsDescribed() throws IOException {
+    void commandReply_matchesTheCommandTable() throws IOException {
         try (RealServer server = new RealServer();
                 RespClient client = server.connect()) {
             Map<String, Reply> listed = new HashMap<>();
@@ -95,7 +95,7 @@ class CommandsTest {
     }
 
     @Test
-    void requestsShorterThanTheArity_areRefused() throws IOException {
+    void requestsWithTooFewArguments_areRejected() throws IOException {
         try (RealServer server = new RealServer();
                 RespClient client = server.connect()) {
             for (CommandSpec spec : table.all()) {

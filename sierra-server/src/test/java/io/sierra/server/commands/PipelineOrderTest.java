@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads in a pipeline to a node of a cluster, which must not see the commands behind them. */
+/** Tests that a pipelined read in a cluster does not see the effects of later commands. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class PipelineOrderTest {
@@ -34,7 +34,9 @@ class PipelineOrderTest {
     private final String version = request("ESVER", stream, "PARTITION_KEY", key);
     private final String sequence = request("EPSEQ", key);
 
-    /** Two copies, so that one node leads a partition, one follows and one has to ask. */
+    /**
+     * With two replicas, each partition has a leader, a follower and a node that reads remotely.
+     */
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
         cluster = new RealCluster(directory, 3, 2);
@@ -61,7 +63,7 @@ class PipelineOrderTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void ends_areThoseBeforeTheAppendsBehindThem(int node) throws IOException {
+    void versionAndSequence_excludeLaterAppends(int node) throws IOException {
         try (RespClient client = cluster.connect(node)) {
             for (int i = 0; i < ROUNDS; i++) {
                 List<Reply> replies = pipeline(client, version, sequence, append, version, append);
@@ -76,7 +78,7 @@ class PipelineOrderTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void ends_areThoseBeforeTheTransactionBehindThem(int node) throws IOException {
+    void version_excludesALaterTransaction(int node) throws IOException {
         try (RespClient client = cluster.connect(node)) {
             for (int i = 0; i < ROUNDS; i++) {
                 List<Reply> replies =
@@ -89,7 +91,7 @@ class PipelineOrderTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void counts_areThoseBeforeTheAppendsBehindThem(int node) throws IOException {
+    void count_excludesLaterAppends(int node) throws IOException {
         String count = request("ECOUNT", "PREFIX", stream);
         try (RespClient client = cluster.connect(node)) {
             for (int i = 0; i < ROUNDS; i++) {
@@ -102,7 +104,7 @@ class PipelineOrderTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void reads_seeWhatACommandBehindThemErases(int node) throws IOException {
+    void scan_returnsAPayloadThatALaterCommandErases(int node) throws IOException {
         String scan = request("ESCAN", stream, "+", "-", "COUNT", "1", "PARTITION_KEY", key);
         String erase = request("EERASE", stream, "-", "+", "PARTITION_KEY", key);
         try (RespClient client = cluster.connect(node)) {

@@ -12,16 +12,15 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
 
-/** Requests as lines of words. */
+/** Parses space-separated command lines into requests, for tests. */
 public final class Requests {
-    /** Hint on a bad partition key. */
+    /** The hint in the error for an invalid partition key. */
     public static final String ABOUT_KEYS =
             " (such as partition_key in the reply to an append) or a tag (such as {order-1})";
 
-    /** Hint on a bad UUID. */
+    /** The hint in the error for an invalid UUID. */
     public static final String ABOUT_UUIDS = " (such as 550e8400-e29b-41d4-a716-446655440000)";
 
-    /** Options of a server without settings. */
     public static final WordOptions DEFAULT =
             new WordOptions(/* strictVersioning= */ false, Set.of(), () -> KeyRule.TAG);
 
@@ -31,12 +30,11 @@ public final class Requests {
 
     private Requests() {}
 
-    /** The words of a line behind the command. */
+    /** Returns a cursor over the arguments of a command line. */
     public static Words words(String line) {
         return words(line, DEFAULT);
     }
 
-    /** The same with settings. */
     public static Words words(String line, WordOptions options) {
         String[] words = line.split(" ", -1);
         Arguments request = Arguments.of(words[0], Arrays.copyOfRange(words, 1, words.length));
@@ -47,30 +45,27 @@ public final class Requests {
         return new Words(Objects.requireNonNull(TABLE.find(request.text(0))), request, options);
     }
 
-    /** The request of a line that is accepted. */
+    /** Parses a command line that must be valid. */
     public static Request parse(String line) {
         return parse(words(line));
     }
 
-    /** The request of a client's words. */
     static Request parse(Arguments request) {
         return parse(words(request, DEFAULT));
     }
 
-    /** The request that is made of words. */
-    @SuppressWarnings("NullAway") // a client is needed to carry a request out, not to parse it
+    @SuppressWarnings("NullAway") // parsing does not use the client
     public static Request parse(Words words) {
         return CommandEntry.of(0, Objects.requireNonNull(TABLE.find(words.command())))
                 .command()
                 .parse(words, null);
     }
 
-    /** Reason for refusing a line. */
+    /** Returns the INVALIDARG error text, without the code, for an invalid command line. */
     public static String refusal(String line) {
         return refusal(words(line));
     }
 
-    /** Reason for refusing words. */
     public static String refusal(Words words) {
         String text = catchThrowableOfType(RefusedException.class, () -> parse(words)).text();
         assertThat(text).startsWith(INVALID);

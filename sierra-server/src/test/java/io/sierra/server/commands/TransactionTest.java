@@ -12,18 +12,20 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class TransactionTest {
-    /** Commands that end a transaction or are about it. */
-    private static final Set<String> CARRIED_OUT =
+    /** The commands that run immediately inside MULTI. */
+    private static final Set<String> NEVER_QUEUED =
             Set.of("multi", "exec", "discard", "watch", "quit", "reset");
 
-    /** New commands, too: an answer in between would shift all that follow. */
+    /**
+     * Covers every command in the table, because an immediate reply would shift all later replies.
+     */
     @Test
-    void everyOtherCommand_isQueuedOrRefused() throws IOException {
+    void commandInsideMulti_isQueuedOrRejected() throws IOException {
         try (TestServer server = new TestServer();
                 RespClient client = server.connect()) {
             client.call("MULTI");
             List<String> others = new ArrayList<>(CommandTable.load().names());
-            others.removeAll(CARRIED_OUT);
+            others.removeAll(NEVER_QUEUED);
             for (String name : others) {
                 for (String[] request :
                         new String[][] {

@@ -7,17 +7,18 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Intended differences from SierraDB 0.3.1, each with its decision of the wire contract. */
+/** The intended differences from the Rust server, SierraDB 0.3.1, each with its reason. */
 final class WireDifferences {
-    /** Vectors of commands that are answered elsewhere or unknown, by name. */
+    /** The number of vectors per command that are skipped: server commands and unknown commands. */
     static final SortedMap<String, Long> NOT_PARSED_HERE = new TreeMap<>();
 
-    private static final String ROW_2 = "a third value of EAPPEND is the payload";
-    private static final String ROW_5 = "ESUB as documented, EPSUB with keys and ranges";
-    private static final String ROW_6 = "options given twice or malformed are errors";
+    private static final String POSITIONAL_PAYLOAD = "a third value of EAPPEND is the payload";
+    private static final String SUBSCRIBE_SYNTAX = "ESUB as documented, EPSUB with keys and ranges";
+    private static final String STRICT_OPTIONS = "options given twice or malformed are errors";
     private static final String MISSPELT = "a misspelt option must not write to another stream";
-    private static final String ROW_15 = "what does not begin with * is an inline command";
-    private static final String ROW_16 = "malformed frames get the errors of Redis, no-ops nothing";
+    private static final String INLINE_COMMANDS = "what does not begin with * is an inline command";
+    private static final String MALFORMED_FRAMES =
+            "malformed frames get the errors of Redis, no-ops nothing";
     private static final String BAD_VALUE = "an error names the option and what was expected";
     private static final String SCANS = "scans have more options";
     private static final String TIMES = "subscriptions may begin at a time";
@@ -38,109 +39,121 @@ final class WireDifferences {
 
     static {
         notParsedHere();
-        differ(ROW_2, "EAPPEND s E x", "parses");
-        differ(ROW_2, "EAPPEND s E {\"a\":1}", "parses");
+        differ(POSITIONAL_PAYLOAD, "EAPPEND s E x", "parses");
+        differ(POSITIONAL_PAYLOAD, "EAPPEND s E {\"a\":1}", "parses");
         differ(
-                ROW_2,
+                POSITIONAL_PAYLOAD,
                 "EAPPEND s E junk PAYLOAD x",
                 "INVALIDARG payload already specified as third value" + FORM);
-        differ(ROW_2, "EAPPEND orders order-456 OrderCreated", "parses");
+        differ(POSITIONAL_PAYLOAD, "EAPPEND orders order-456 OrderCreated", "parses");
         differ(
-                ROW_2,
+                POSITIONAL_PAYLOAD,
                 "EAPPEND orders order-456 OrderCreated PAYLOAD x",
                 "INVALIDARG payload already specified as third value" + FORM);
-        differ(ROW_5, "ESUB s FROM :50", "parses");
-        differ(ROW_5, "EPSUB 0-127", "parses");
-        differ(ROW_5, "EPSUB <uuid>", "parses");
-        differ(ROW_5, "EPSUB", "INVALIDARG unexpected end of input: expected " + SELECTOR);
+        differ(SUBSCRIBE_SYNTAX, "ESUB s FROM :50", "parses");
+        differ(SUBSCRIBE_SYNTAX, "EPSUB 0-127", "parses");
+        differ(SUBSCRIBE_SYNTAX, "EPSUB <uuid>", "parses");
+        differ(
+                SUBSCRIBE_SYNTAX,
+                "EPSUB",
+                "INVALIDARG unexpected end of input: expected " + SELECTOR);
         for (String selector : List.of("5,", "abc", "65536", "1,70000")) {
             differ(
-                    ROW_5,
+                    SUBSCRIBE_SYNTAX,
                     "EPSUB " + selector,
                     "INVALIDARG unexpected string: expected " + SELECTOR);
         }
-        differ(ROW_5, "EPSUB :-1", "INVALIDARG unexpected number: expected " + SELECTOR);
+        differ(SUBSCRIBE_SYNTAX, "EPSUB :-1", "INVALIDARG unexpected number: expected " + SELECTOR);
         differ(KEYWORDS, "EPSUB * wındow 5", "INVALIDARG unexpected string: expected end of input");
-        differ(ROW_6, "EAPPEND s E PAYLOAD '' PAYLOAD b", "INVALIDARG payload already specified");
         differ(
-                ROW_6,
+                STRICT_OPTIONS,
+                "EAPPEND s E PAYLOAD '' PAYLOAD b",
+                "INVALIDARG payload already specified");
+        differ(
+                STRICT_OPTIONS,
                 "EAPPEND s E EXPECTED_VERSION any EXPECTED_VERSION 2",
                 "INVALIDARG expected version already specified");
         badTime("EMAPPEND <uuid> s E TIMESTAMP abc", "abc");
         differ(
-                ROW_6,
+                STRICT_OPTIONS,
                 "EMAPPEND <uuid> s E EVENT_ID bad",
                 "INVALIDARG unexpected string: expected UUID after EVENT_ID"
                         + Requests.ABOUT_UUIDS);
         differ(
-                ROW_6,
+                STRICT_OPTIONS,
                 "EMAPPEND <uuid> s E EXPECTED_VERSION bad",
                 "INVALIDARG unexpected string: expected number, any, exists or empty after"
                         + " EXPECTED_VERSION");
         differ(
-                ROW_6,
+                STRICT_OPTIONS,
                 "EMAPPEND <uuid> s E PARTITION_KEY <uuid>",
                 "INVALIDARG EMAPPEND has no PARTITION_KEY option: pass the partition key as the"
                         + " first argument");
         differ(
-                ROW_6,
+                STRICT_OPTIONS,
                 "EMAPPEND <uuid> s E PAYLOAD",
                 "INVALIDARG unexpected end of input: expected data after PAYLOAD");
         differ(
-                ROW_6,
+                STRICT_OPTIONS,
                 "EMAPPEND <uuid> s E EXPECTED_VERSION",
                 "INVALIDARG unexpected end of input: expected number, any, exists or empty after"
                         + " EXPECTED_VERSION");
         differ(
-                ROW_6,
+                STRICT_OPTIONS,
                 "EMAPPEND <uuid> s E PAYLOAD :5",
                 "INVALIDARG unexpected number: expected data after PAYLOAD");
         differ(
-                ROW_6,
+                STRICT_OPTIONS,
                 "EMAPPEND <uuid> s E PAYLOAD a METADATA",
                 "INVALIDARG unexpected end of input: expected data after METADATA");
         misspelt("EMAPPEND <uuid> s E EXPECTED_VERSON 3", "EXPECTED_VERSION", "EXPECTED_VERSON");
         misspelt("ESUB s FORM 50", "FROM", "FORM");
-        differ(ROW_15, "PING⏎", "OK Ping");
-        differ(ROW_15, "HELLO 3⏎", "request HELLO, 2 words");
-        differ(ROW_15, "HELLO 2⏎", "request HELLO, 2 words");
-        differ(ROW_15, "hello 3⏎", "request hello, 2 words");
-        differ(ROW_15, "$4⏎PING⏎", "request $4, 1 words\nOK Ping");
-        differ(ROW_15, ">1⏎$4⏎PING⏎", "request >1, 1 words\nrequest $4, 1 words\nOK Ping");
-        differ(ROW_15, "~1⏎$4⏎PING⏎", "request ~1, 1 words\nrequest $4, 1 words\nOK Ping");
+        differ(INLINE_COMMANDS, "PING⏎", "OK Ping");
+        differ(INLINE_COMMANDS, "HELLO 3⏎", "request HELLO, 2 words");
+        differ(INLINE_COMMANDS, "HELLO 2⏎", "request HELLO, 2 words");
+        differ(INLINE_COMMANDS, "hello 3⏎", "request hello, 2 words");
+        differ(INLINE_COMMANDS, "$4⏎PING⏎", "request $4, 1 words\nOK Ping");
+        differ(INLINE_COMMANDS, ">1⏎$4⏎PING⏎", "request >1, 1 words\nrequest $4, 1 words\nOK Ping");
+        differ(INLINE_COMMANDS, "~1⏎$4⏎PING⏎", "request ~1, 1 words\nrequest $4, 1 words\nOK Ping");
         differ(
-                ROW_15,
+                INLINE_COMMANDS,
                 "%1⏎$4⏎PING⏎:1⏎",
                 "request %1, 1 words\nrequest $4, 1 words\nOK Ping\nrequest :1, 1 words");
         differ(
-                ROW_15,
+                INLINE_COMMANDS,
                 "|1⏎+a⏎+b⏎*1⏎$4⏎PING⏎",
                 "request |1, 1 words\nrequest +a, 1 words\nrequest +b, 1 words\nOK Ping");
-        differ(ROW_15, "_⏎", "request _, 1 words");
-        differ(ROW_15, "+PING⏎", "request +PING, 1 words");
-        differ(ROW_15, "HTTP⏎", "request HTTP, 1 words");
-        differ(ROW_16, "*0⏎", "nothing");
-        differ(ROW_16, "*-1⏎", "nothing");
-        differ(ROW_16, "*1⏎$-1⏎", "-ERR Protocol error: invalid bulk length, connection closed");
-        differ(ROW_16, "⏎", "nothing");
+        differ(INLINE_COMMANDS, "_⏎", "request _, 1 words");
+        differ(INLINE_COMMANDS, "+PING⏎", "request +PING, 1 words");
+        differ(INLINE_COMMANDS, "HTTP⏎", "request HTTP, 1 words");
+        differ(MALFORMED_FRAMES, "*0⏎", "nothing");
+        differ(MALFORMED_FRAMES, "*-1⏎", "nothing");
         differ(
-                ROW_16,
+                MALFORMED_FRAMES,
+                "*1⏎$-1⏎",
+                "-ERR Protocol error: invalid bulk length, connection closed");
+        differ(MALFORMED_FRAMES, "⏎", "nothing");
+        differ(
+                MALFORMED_FRAMES,
                 "*?⏎$4⏎PING⏎.⏎",
                 "-ERR Protocol error: invalid multibulk length, connection closed");
-        differ(ROW_16, "*abc⏎", "-ERR Protocol error: invalid multibulk length, connection closed");
         differ(
-                ROW_16,
+                MALFORMED_FRAMES,
+                "*abc⏎",
+                "-ERR Protocol error: invalid multibulk length, connection closed");
+        differ(
+                MALFORMED_FRAMES,
                 "*1⏎$?⏎;4⏎PING⏎;0⏎",
                 "-ERR Protocol error: invalid bulk length, connection closed");
         differ(
-                ROW_16,
+                MALFORMED_FRAMES,
                 "*+1⏎$4⏎PING⏎",
                 "-ERR Protocol error: invalid multibulk length, connection closed");
         differ(
-                ROW_16,
+                MALFORMED_FRAMES,
                 "*01⏎$04⏎PING⏎",
                 "-ERR Protocol error: invalid multibulk length, connection closed");
-        differ(ROW_16, "*-2⏎", "nothing");
+        differ(MALFORMED_FRAMES, "*-2⏎", "nothing");
         badValues();
         for (String word : List.of("x", "-1", "DEFAULT 5", "-")) {
             differ(
@@ -162,7 +175,7 @@ final class WireDifferences {
         differ(KEYWORDS, "EAPPEND s E expected_verſion 1", "INVALIDARG too many values" + FORM);
     }
 
-    /** SierraDB answers bad values as if the option's word were unknown. */
+    /** The Rust server reports an invalid option value as an unknown option. */
     private static void badValues() {
         badValue(
                 "data after PAYLOAD",
@@ -240,12 +253,12 @@ final class WireDifferences {
         badValue("data after PAYLOAD", "double", "EAPPEND s E PAYLOAD ,1.5⏎");
     }
 
-    private static void misspelt(String vector, String meant, String word) {
+    private static void misspelt(String vector, String intended, String word) {
         differ(
                 MISSPELT,
                 vector,
                 "INVALIDARG did you mean "
-                        + meant
+                        + intended
                         + " instead of '"
                         + word
                         + "'? To use this word as a stream id, list that stream first or add the id"
@@ -278,12 +291,12 @@ final class WireDifferences {
 
     private WireDifferences() {}
 
-    /** The vectors that differ. */
+    /** Returns the names of the vectors that differ. */
     static Set<String> names() {
         return DIFFERENCES.keySet();
     }
 
-    /** Our result for a vector. */
+    /** Returns the result that this server must produce for a vector. */
     static String expected(WireVector vector) {
         Difference difference = DIFFERENCES.get(vector.name());
         if (difference != null) {
@@ -295,7 +308,7 @@ final class WireDifferences {
                 : upstream;
     }
 
-    /** Reason for the difference, or empty. */
+    /** Returns the reason for a vector's difference, or an empty string. */
     static String reason(WireVector vector) {
         Difference difference = DIFFERENCES.get(vector.name());
         return difference == null ? "" : difference.reason();
@@ -305,7 +318,7 @@ final class WireDifferences {
         NOT_PARSED_HERE.put("HELLO", 14L);
         NOT_PARSED_HERE.put("INFO", 6L);
         NOT_PARSED_HERE.put("PING", 8L);
-        // SierraDB does not know these; we do, or answer as Redis does.
+        // The Rust server lacks these commands. This server supports them or replies as Redis does.
         NOT_PARSED_HERE.put("AUTH", 1L);
         NOT_PARSED_HERE.put("CLIENT", 1L);
         NOT_PARSED_HERE.put("COMMAND", 2L);

@@ -14,28 +14,27 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * A recorded case of SierraDB's parser or decoder.
+ * A test vector recorded from the Rust server's parser or decoder.
  *
- * @param name the words of the request, or the raw input
- * @param request the bytes of the request
- * @param upstream {@code parses}, or the text of the error; for raw input what the server did
+ * @param name the request's arguments, or the raw input
+ * @param request the encoded request
+ * @param upstream {@code parses} or the error text; for raw input, what the Rust server did
  */
 record WireVector(String name, byte[] request, String upstream) {
     private static final String RESOURCE = "wire-vectors.json";
 
     private static final String SOME_UUID = "550e8400-e29b-41d4-a716-446655440000";
 
-    /** Recorded cases of whole requests. */
+    /** Returns the vectors that consist of a complete request. */
     static Stream<WireVector> ofArguments() {
         return all().filter(node -> node.has("args")).map(WireVector::ofArguments);
     }
 
-    /** Recorded cases of bytes. */
+    /** Returns the vectors that consist of raw bytes. */
     static Stream<WireVector> ofBytes() {
         return all().filter(node -> node.has("raw_input")).map(WireVector::ofBytes);
     }
 
-    /** The request, to be read once. */
     ByteBuf bytes() {
         return Unpooled.wrappedBuffer(request);
     }

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Comparison of our decoder and parser with SierraDB 0.3.1 on 354 recorded inputs and two derived
- * from its grammar. {@link WireDifferences} lists the intended differences and their reasons.
+ * Compares the decoder and parser with the Rust server, SierraDB 0.3.1, on 354 recorded inputs and
+ * two derived from its grammar. {@link WireDifferences} lists the intended differences.
  */
 class WireVectorTest {
     private static final String NOT_PARSED_HERE = "not parsed here";
@@ -33,8 +33,8 @@ class WireVectorTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("io.sierra.server.commands.WireVector#ofArguments")
-    void argumentsAreJudgedAsRecorded(WireVector vector) throws ProtocolException {
-        String ours = judge(vector);
+    void parser_matchesTheRecordedResult(WireVector vector) throws ProtocolException {
+        String ours = parseOutcome(vector);
         if (!ours.equals(NOT_PARSED_HERE)) {
             assertThat(ours)
                     .as(WireDifferences.reason(vector))
@@ -44,17 +44,17 @@ class WireVectorTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("io.sierra.server.commands.WireVector#ofBytes")
-    void bytesAreJudgedAsRecorded(WireVector vector) {
+    void decoder_matchesTheRecordedResult(WireVector vector) {
         assertThat(decodeAll(vector))
                 .as(WireDifferences.reason(vector))
                 .isEqualTo(WireDifferences.expected(vector));
     }
 
     @Test
-    void onlyTheseCommandsAreNotParsedHere() {
+    void onlyTheListedCommandsAreSkipped() {
         Map<String, Long> names =
                 WireVector.ofArguments()
-                        .filter(vector -> judge(vector).equals(NOT_PARSED_HERE))
+                        .filter(vector -> parseOutcome(vector).equals(NOT_PARSED_HERE))
                         .map(vector -> decode(vector.bytes()).upperCaseName())
                         .collect(
                                 Collectors.groupingBy(
@@ -64,7 +64,7 @@ class WireVectorTest {
     }
 
     @Test
-    void everyDifferenceIsOfAVector() {
+    void everyListedDifference_refersToAnExistingVector() {
         Set<String> names =
                 WireVector.ofArguments().map(WireVector::name).collect(Collectors.toSet());
         WireVector.ofBytes().map(WireVector::name).forEach(names::add);
@@ -72,7 +72,7 @@ class WireVectorTest {
         assertThat(names).containsAll(WireDifferences.names());
     }
 
-    private String judge(WireVector vector) {
+    private String parseOutcome(WireVector vector) {
         Arguments request = decode(vector.bytes());
         String refusal = request.refusal();
         if (refusal != null) {
@@ -90,7 +90,7 @@ class WireVectorTest {
         }
     }
 
-    /** Removes the suffix that quotes a word of the request, which SierraDB does not send. */
+    /** Removes the suffix that quotes the invalid argument, which the Rust server does not send. */
     private static String withoutOffendingWord(String error, Arguments request) {
         if (!error.matches("(?s)INVALIDARG (unexpected|invalid) .*")) {
             return error;
@@ -119,7 +119,7 @@ class WireVectorTest {
         }
     }
 
-    /** Describes the outcome in the words of the vectors. */
+    /** Decodes a vector and describes the outcome in the notation of the vector file. */
     private static String decodeAll(WireVector vector) {
         RequestDecoder decoder = new RequestDecoder(RespLimits.DEFAULT);
         ByteBuf bytes = vector.bytes();

@@ -7,16 +7,16 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.server.commands.follow.ChannelName;
-import io.sierra.server.commands.internal.TagKeys;
+import io.sierra.server.commands.internal.TagKeyParser;
 import io.sierra.server.connection.RefusedException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tags as partition keys, and the value that an argument error quotes. */
+/** Tests tags as partition keys, and the quoting of invalid arguments in errors. */
 final class WordsTest {
-    /** Key of {@code order-1}. */
+    /** The partition key of {@code order-1}. */
     private static final String KEY = "ed389b27-52a3-5d70-9099-7a11547b8e8c";
 
     private static Words words(String line, KeyRule rule) {
@@ -25,24 +25,24 @@ final class WordsTest {
     }
 
     @Test
-    void tag_isTheKeyOfItsStreams() {
+    void tag_parsesToThePartitionKeyOfItsStreams() {
         assertThat(Requests.words("EMAPPEND {order-1}").takePartitionKey()).hasToString(KEY);
         assertThat(Requests.words("EAPPEND {order-1}").takeOptionalKey()).hasToString(KEY);
         assertThat(Requests.words("EPSEQ {order-1}").takePartition())
                 .isEqualTo(Requests.words("EPSEQ " + KEY).takePartition());
-        assertThat(TagKeys.replaceIn("1, {order-1},x{a},{$".getBytes(UTF_8)))
+        assertThat(TagKeyParser.replaceIn("1, {order-1},x{a},{$".getBytes(UTF_8)))
                 .asString(UTF_8)
                 .isEqualTo("1," + KEY + ",x{a},{$");
     }
 
     @Test
-    void uuidInBraces_isThatUuid() {
+    void uuidInBraces_parsesAsAUuid() {
         assertThat(Requests.words("EMAPPEND {" + KEY + "}").takePartitionKey()).hasToString(KEY);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"order-1", "{}", "{a", "{a}:b", "x{a}", "{a}{b}"})
-    void anythingButOneTag_isNoKey(String word) {
+    void malformedTag_isRejectedAsPartitionKey(String word) {
         assertThat(refusal("EMAPPEND " + word + " s E"))
                 .isEqualTo(
                         "invalid partition key: expected a UUID"
@@ -60,7 +60,7 @@ final class WordsTest {
                 "EPSEQ {a}",
                 "EPSUB 1,{a}"
             })
-    void tag_needsAStoreWithTags(String line) {
+    void tag_inAStoreWithoutTagSupport_isRejected(String line) {
         assertThat(refusal(words(line, KeyRule.NAME))).endsWith("created without tag support");
         Words early = words(line, KeyRule.UNKNOWN);
         assertThat(catchThrowableOfType(RefusedException.class, () -> Requests.parse(early)).text())
@@ -69,7 +69,7 @@ final class WordsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"sierra:stream:s?pk=<key>", "sierra:partition:1,<key>?from=0"})
-    void tag_inAChannel_isItsKey(String channel) {
+    void tag_inAChannelName_parsesToItsPartitionKey(String channel) {
         byte[] withTag = channel.replace("<key>", "{order-1}").getBytes(UTF_8);
         assertThat(ChannelName.parse(withTag, KeyRule.TAG))
                 .isInstanceOf(ChannelName.Events.class)
@@ -81,14 +81,14 @@ final class WordsTest {
     }
 
     @Test
-    void misspeltOption_beforeATag_isNoStream() {
+    void misspeltOption_followedByATag_isRejectedWithAHint() {
         assertThat(refusal("EMAPPEND {a} s E PARTITON_KEY {a}"))
                 .startsWith("did you mean PARTITION_KEY");
         assertThat(refusal("ESUB s PARTITON_KEY {a}")).startsWith("did you mean PARTITION_KEY");
     }
 
     @Test
-    void badValue_isQuotedWithTheExpectedForm() {
+    void invalidValue_errorQuotesItAndShowsTheExpectedFormat() {
         assertThat(refusal("EAPPEND s E EVENT_ID req-1"))
                 .isEqualTo(
                         "unexpected string: expected UUID after EVENT_ID"

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Users without a password, in protected mode. */
+/** Tests logins of users without a password in protected mode. */
 final class ClientAccessTest {
     private static final InetSocketAddress SERVER = new InetSocketAddress("10.0.0.1", 9090);
     private static final String SAME_MACHINE = "10.0.0.1";
@@ -24,7 +24,7 @@ final class ClientAccessTest {
 
     private final FakeNode node = new FakeNode();
 
-    @SuppressWarnings("NullAway.Init") // by open()
+    @SuppressWarnings("NullAway.Init") // initialized by open()
     private Access access;
 
     @BeforeEach
@@ -53,14 +53,14 @@ final class ClientAccessTest {
     }
 
     @Test
-    void nobodyNeedsAPassword_onlyThisMachineIsServed() {
+    void defaultUserWithoutPassword_onlyLocalClientsCanLogIn() {
         assertThat(canLogIn("guest", SAME_MACHINE)).isTrue();
         assertThat(canLogIn("guest", OTHER_MACHINE)).isFalse();
         assertThat(canLogIn("default", OTHER_MACHINE)).isFalse();
     }
 
     @Test
-    void defaultUserIsClosed_nopassIsForAllMachines() throws Exception {
+    void defaultUserProtectedOrDisabled_nopassUsersCanLogInRemotely() throws Exception {
         change("default", ">secret");
         assertThat(canLogIn("guest", OTHER_MACHINE)).isTrue();
         change("default", "nopass", "off");

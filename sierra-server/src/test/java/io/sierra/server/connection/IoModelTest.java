@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Epoll where nothing can be unpacked, as with a {@code /tmp} that is mounted noexec. */
+/** Tests epoll when Netty cannot unpack its library, as with a noexec {@code /tmp}. */
 @EnabledOnOs(OS.LINUX)
 @IntegrationTest
 final class IoModelTest {
@@ -24,9 +24,9 @@ final class IoModelTest {
 
     @TempDir Path libraries;
 
-    /** Program that prints its I/O model, and why it is not epoll. */
-    static final class Told {
-        private Told() {}
+    /** A program that prints its I/O model and the reason why epoll is unavailable. */
+    static final class IoModelPrinter {
+        private IoModelPrinter() {}
 
         public static void main(String[] arguments) {
             System.out.print(IoModel.best().name() + " " + IoModel.whyNoEpoll());
@@ -34,18 +34,18 @@ final class IoModelTest {
     }
 
     @Test
-    void best_libraryIsAFile_needsNoUnpacking() throws Exception {
+    void epoll_loadsFromTheLibraryPathWithoutUnpacking() throws Exception {
         assumeTrue(Epoll.isAvailable() && System.getProperty("os.arch").equals("amd64"));
-        assertThat(told()).startsWith("nio ").contains("/proc/self");
+        assertThat(runPrinter()).startsWith("nio ").contains("/proc/self");
 
         try (InputStream library = Epoll.class.getResourceAsStream("/META-INF/native/" + LIBRARY)) {
             Files.copy(Objects.requireNonNull(library), libraries.resolve(LIBRARY));
         }
-        assertThat(told()).isEqualTo("epoll null");
+        assertThat(runPrinter()).isEqualTo("epoll null");
     }
 
-    /** Output of a process that can unpack nothing. */
-    private String told() throws Exception {
+    /** Runs the program in a process that has no writable directory for native libraries. */
+    private String runPrinter() throws Exception {
         Process process =
                 new ProcessBuilder(
                                 ChildJvm.JAVA,
@@ -55,7 +55,7 @@ final class IoModelTest {
                                 "-Djava.library.path=" + libraries,
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                Told.class.getName())
+                                IoModelPrinter.class.getName())
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         String out = new String(process.getInputStream().readAllBytes(), UTF_8);

@@ -22,45 +22,45 @@ final class PushFlowTest {
     }
 
     @Test
-    void onGone_littleLeft_resumesAllInLine() {
-        flow.onMade(LOW_BYTES + 2);
+    void reachingTheLowWaterMark_resumesAllWaiters() {
+        flow.onEncoded(LOW_BYTES + 2);
         await("a");
         await("b");
-        flow.onGone(1);
+        flow.onSentOrDiscarded(1);
         assertThat(resumed).isEmpty();
-        flow.onGone(1);
+        flow.onSentOrDiscarded(1);
         assertThat(resumed).containsExactly("a", "b");
     }
 
     @Test
-    void onGone_roomIsTakenAtOnce_whoComesAfterwardsWaitsForMore() {
-        flow.onMade(1);
-        flow.await(() -> flow.onMade(LOW_BYTES + 1));
+    void firstWaiterUsesTheCapacity_nextWaiterKeepsWaiting() {
+        flow.onEncoded(1);
+        flow.await(() -> flow.onEncoded(LOW_BYTES + 1));
         await("next");
-        flow.onGone(1);
+        flow.onSentOrDiscarded(1);
         assertThat(resumed).isEmpty();
-        flow.onGone(LOW_BYTES + 1);
+        flow.onSentOrDiscarded(LOW_BYTES + 1);
         assertThat(resumed).containsExactly("next");
     }
 
-    /** Waiters line up again as quickly as they are resumed. */
+    /** A resumed waiter that finds no capacity queues itself again, which must not loop forever. */
     @Test
-    void onGone_memoryIsShort_doesNotGoRoundWithThoseWhoFindNoRoom() {
-        memory.newShare().hold(0, LIMIT_BYTES);
-        flow.onMade(2);
-        lineUp();
-        flow.onGone(1);
+    void lowMemory_resumesWaitersOnlyWhenAllBytesAreSent() {
+        memory.newConnectionUsage().hold(0, LIMIT_BYTES);
+        flow.onEncoded(2);
+        awaitCapacity();
+        flow.onSentOrDiscarded(1);
         assertThat(resumed).isEmpty();
-        flow.onGone(1);
+        flow.onSentOrDiscarded(1);
         assertThat(resumed).containsExactly("went on");
     }
 
-    private void lineUp() {
+    private void awaitCapacity() {
         flow.await(() -> {
             if (flow.hasRoom()) {
                 resumed.add("went on");
             } else {
-                lineUp();
+                awaitCapacity();
             }
         });
     }

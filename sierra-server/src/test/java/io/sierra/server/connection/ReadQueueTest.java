@@ -28,7 +28,7 @@ class ReadQueueTest {
     }
 
     @Test
-    void offer_full_takesTheFirstOnes() {
+    void offer_beyondCapacity_acceptsOnlyThePrefixThatFits() {
         ReadQueue<Integer> queue = new ReadQueue<>(10, 1);
         assertThat(queue.offer(numbers(0, 7))).isEqualTo(7);
         assertThat(queue.offer(numbers(7, 20))).isEqualTo(3);
@@ -53,14 +53,14 @@ class ReadQueueTest {
     }
 
     @Test
-    void take_veryManyReads_isBounded() {
+    void take_returnsAtMostTheMaximumBatch() {
         ReadQueue<Integer> queue = new ReadQueue<>(1_000, 2);
         queue.offer(numbers(0, 1_000));
         assertThat(take(queue)).isEqualTo(numbers(0, MAX));
     }
 
     @Test
-    void close_whatWaitsIsTakenAndNothingIsLetIn() {
+    void close_rejectsNewReadsButDrainsQueuedReads() {
         ReadQueue<Integer> queue = new ReadQueue<>(100, 1);
         queue.offer(numbers(0, 5));
         queue.close();
@@ -69,10 +69,10 @@ class ReadQueueTest {
         assertThat(take(queue)).isEmpty();
     }
 
-    /** Waiting threads share the items of one offer: each wakes the next. */
+    /** A single offer must reach all waiting threads, because each thread wakes the next. */
     @Test
     @Timeout(30)
-    void waitingThreads_allGetTheirShareAndEnd() throws Exception {
+    void waitingThreads_allReceiveReadsAndStopOnClose() throws Exception {
         int threads = 4;
         ReadQueue<Integer> queue = new ReadQueue<>(10_000, threads);
         CyclicBarrier allHaveSome = new CyclicBarrier(threads);
@@ -82,7 +82,7 @@ class ReadQueueTest {
                 results.add(
                         pool.submit(() -> {
                             List<Integer> first = take(queue);
-                            allHaveSome.await(); // holds each thread until the last one is awake
+                            allHaveSome.await(); // blocks until every thread has woken
                             first.addAll(takeUntilClosed(queue));
                             return first;
                         }));

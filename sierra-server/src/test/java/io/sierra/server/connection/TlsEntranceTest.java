@@ -16,25 +16,25 @@ import org.junit.jupiter.api.io.TempDir;
 @IntegrationTest
 final class TlsEntranceTest {
     private static final InetSocketAddress ADDRESS = at("127.0.0.1", 0);
-    private static final InetSocketAddress NEAR = at("127.0.0.1", 50_000);
-    private static final InetSocketAddress FAR = at("192.0.2.1", 50_000);
+    private static final InetSocketAddress LOCAL = at("127.0.0.1", 50_000);
+    private static final InetSocketAddress REMOTE = at("192.0.2.1", 50_000);
 
     @TempDir private Path directory;
 
     @Test
-    void clientsWithoutTls_areOnThisMachine_whereOthersNeedIt() throws Exception {
+    void tlsOnlyServer_acceptsPlaintextOnlyLocallyAndWithoutClientCertificates() throws Exception {
         TestIdentity identity = TestIdentity.create(directory, "server");
 
         try (TlsContext context = context(identity, null)) {
-            TlsEntrance besides = new TlsEntrance(ADDRESS, /* isOnly= */ false, context);
-            assertThat(besides.refusalWithout(FAR)).isNull();
+            TlsEntrance withPlaintext = new TlsEntrance(ADDRESS, /* isOnly= */ false, context);
+            assertThat(withPlaintext.refusalWithout(REMOTE)).isNull();
             TlsEntrance only = new TlsEntrance(ADDRESS, /* isOnly= */ true, context);
-            assertThat(only.refusalWithout(NEAR)).isNull();
-            assertThat(only.refusalWithout(FAR)).startsWith("DENIED ");
+            assertThat(only.refusalWithout(LOCAL)).isNull();
+            assertThat(only.refusalWithout(REMOTE)).startsWith("DENIED ");
         }
         try (TlsContext context = context(identity, identity.certificate())) {
             TlsEntrance only = new TlsEntrance(ADDRESS, /* isOnly= */ true, context);
-            assertThat(only.refusalWithout(NEAR))
+            assertThat(only.refusalWithout(LOCAL))
                     .startsWith("DENIED this server requires client certificates");
         }
     }

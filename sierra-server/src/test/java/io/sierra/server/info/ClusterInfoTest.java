@@ -32,7 +32,7 @@ final class ClusterInfoTest {
     }
 
     @Test
-    void text_ofANodeOfThree_hasALineForEachNodeAndPartition() {
+    void text_hasALineForEachNodeAndPartition() {
         cluster.clientAddresses = List.of("127.0.0.1:9090", "", "");
         cluster.down = Set.of(2);
 
@@ -67,7 +67,7 @@ final class ClusterInfoTest {
     }
 
     @Test
-    void text_namesWhatNeedsSomebody() {
+    void text_reportsLagClockSkewFlappingAndMissingReplicas() {
         cluster.lags = List.of(0L, 7L, 0L);
         cluster.clocksAhead = List.of(0L, 1L, 3_600_000L);
         cluster.leaderChanges = 1_000_000_000;
@@ -87,9 +87,9 @@ final class ClusterInfoTest {
                 .contains("cluster_partitions_with_few_copies:6\r\n");
     }
 
-    /** Partitions may be thousands, and monitoring asks every few seconds. */
+    /** There may be thousands of partitions, and monitoring polls every few seconds. */
     @Test
-    void text_noName_leavesOutThePartitions() {
+    void text_defaultSections_omitThePartitions() {
         node.join(cluster.status());
 
         assertThat(report.text(List.of()))
@@ -100,7 +100,7 @@ final class ClusterInfoTest {
     }
 
     @Test
-    void parse_readsWhatWasWritten() {
+    void clusterStatus_survivesARoundTrip() {
         cluster.nodeIndex = 1;
         cluster.clientAddresses = List.of("[::1]:9090", "a:1", "b:2");
         assertThat(ClusterInfo.parse(section())).contains(cluster.status());
@@ -114,7 +114,7 @@ final class ClusterInfoTest {
     }
 
     @Test
-    void parse_aloneOrSomethingElse_isNoCluster() {
+    void parse_returnsEmptyForStandaloneAndRejectsInvalidText() {
         assertThat(ClusterInfo.parse(report.text(List.of("cluster")))).isEmpty();
         assertThatIllegalArgumentException().isThrownBy(() -> ClusterInfo.parse(""));
         assertThatIllegalArgumentException()
@@ -122,7 +122,7 @@ final class ClusterInfoTest {
     }
 
     @Test
-    void health_tellsWhatIsMissing() {
+    void health_reportsPartitionsWithoutLeaderOrQuorum() {
         assertThat(health().state()).isEqualTo("ok");
         assertThat(health().isServing()).isTrue();
         assertThat(ids(health().ledBy(1))).containsExactly(1, 4);
@@ -144,7 +144,7 @@ final class ClusterInfoTest {
     }
 
     @Test
-    void health_clockThatDiffersFromMost_isWrong_whicheverNodeIsAsked() {
+    void health_measuresClockSkewAgainstTheMedianClock() {
         assertThat(health().wrongClocks()).isEmpty();
         cluster.clocksAhead = List.of(0L, 1L, 3_600_000L);
         assertThat(health().wrongClocks()).containsExactly(entry(2, 3_599_999L));
@@ -155,7 +155,7 @@ final class ClusterInfoTest {
     }
 
     @Test
-    void health_leaderThatChangesMoreThanTenTimesAnHour_isRestless() {
+    void health_tenLeaderChangesPerHour_countAsFlapping() {
         cluster.leaderChanges = 10;
         assertThat(health().restless(SomeCluster.START_MILLIS + 60_000)).hasSize(6);
         assertThat(health().restless(SomeCluster.START_MILLIS + 3 * 3_600_000)).isEmpty();

@@ -15,43 +15,43 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node learns after its start is not counted as new events. */
+/** Tests that events which a node discovers after startup are not counted as new appends. */
 @IntegrationTest
 final class EventCounterTest {
     private static final int EVENTS = 100;
 
-    private final List<LatestEnd> questions = new ArrayList<>();
+    private final List<LatestEnd> readIndexRequests = new ArrayList<>();
 
     @Test
-    void count_isThereOnceEachLeaderHasAnswered() {
+    void count_isAvailableOnceEveryLeaderHasReplied() {
         try (FakeNode node = new FakeNode()) {
-            node.follow((receiver, _) -> questions.add(receiver));
+            node.follow((receiver, _) -> readIndexRequests.add(receiver));
             int partitions = node.partitioning().partitionCount();
             EventCounter counter = new EventCounter(node);
             assertThat(counter.count()).isEmpty();
             assertThat(counter.count()).isEmpty();
-            assertThat(questions).hasSize(partitions);
+            assertThat(readIndexRequests).hasSize(partitions);
 
-            questions.removeLast().found(0, new Failure.NoLeader(partitions - 1));
-            questions.forEach(receiver -> receiver.found(7, null));
+            readIndexRequests.removeLast().found(0, new Failure.NoLeader(partitions - 1));
+            readIndexRequests.forEach(receiver -> receiver.found(7, null));
             assertThat(counter.count()).isEmpty();
-            questions.getLast().found(7, null);
+            readIndexRequests.getLast().found(7, null);
 
             assertThat(counter.count()).hasValue(7L * partitions);
         }
     }
 
     @Test
-    void lastHour_hasNoEventsThatWereOnlyLearntOf() {
+    void lastHour_excludesEventsDiscoveredAtStartup() {
         try (FakeNode node = new FakeNode()) {
-            node.follow((receiver, _) -> questions.add(receiver));
+            node.follow((receiver, _) -> readIndexRequests.add(receiver));
             InfoReport report =
                     new InfoReport(
                             ServerFacts.ofStart(() -> 9090, 100, "nio"),
                             new ServerMetrics(List.of(), 1),
                             node);
             report.onTick();
-            questions.forEach(receiver -> receiver.found(1_000_000, null));
+            readIndexRequests.forEach(receiver -> receiver.found(1_000_000, null));
             report.onTick();
 
             assertThat(report.text(List.of("lasthour")))
@@ -59,7 +59,7 @@ final class EventCounterTest {
         }
     }
 
-    /** Each node has two thirds of the partitions, and none of the leaders after the restart. */
+    /** Each node holds two thirds of the partitions, and no partition has a leader at restart. */
     @Test
     void count_afterARestart_isNotLessThanBefore(@TempDir Path directory) throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 2)) {

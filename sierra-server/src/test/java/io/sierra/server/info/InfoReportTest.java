@@ -19,7 +19,7 @@ class InfoReportTest {
     }
 
     @Test
-    void text_noName_hasTheFieldsThatToolsLookFor() {
+    void defaultSections_haveTheFieldsThatToolsExpect() {
         assertThat(report.text(List.of()))
                 .startsWith("# Server\r\nredis_version:7.2.4\r\n")
                 .contains("\r\n\r\n# Clients\r\nconnected_clients:0\r\nmaxclients:100\r\n")
@@ -31,9 +31,9 @@ class InfoReportTest {
                 .doesNotContain("# Commandstats", "# Partitions");
     }
 
-    /** redis-cli --stat takes the first place where the name occurs. */
+    /** redis-cli --stat uses the first occurrence of each field name in the text. */
     @Test
-    void text_noName_namesThatAreSearchedForOccurFirstAsFields() {
+    void fieldNamesUsedByRedisCli_firstOccurAsFields() {
         String text = report.text(List.of());
 
         for (String name :
@@ -50,7 +50,7 @@ class InfoReportTest {
     }
 
     @Test
-    void text_names_selectSectionsInAnyCase() {
+    void sectionNames_areCaseInsensitive() {
         assertThat(report.text(List.of("CLUSTER", "nosuch")))
                 .isEqualTo("# Cluster\r\ncluster_enabled:0\r\n");
         assertThat(report.text(List.of("nosuch"))).isEmpty();
@@ -58,7 +58,7 @@ class InfoReportTest {
     }
 
     @Test
-    void text_commandStats_sumUpTheLoops() {
+    void commandStats_sumAllEventLoops() {
         metrics.loop(0).onFinished(0, 1_000, false);
         metrics.loop(1).onFinished(0, 3_000, true);
         metrics.loop(1).onRejected(0);
@@ -84,7 +84,7 @@ class InfoReportTest {
     }
 
     @Test
-    void tryConnect_atTheLimit_refusesAndCounts() {
+    void tryConnect_atTheLimit_rejectsAndCountsTheConnection() {
         assertThat(metrics.tryConnect(1)).isTrue();
         assertThat(metrics.tryConnect(1)).isFalse();
         metrics.onDisconnected();
@@ -95,7 +95,7 @@ class InfoReportTest {
     }
 
     @Test
-    void text_lastHour_hasWhatHappenedBetweenTheTicks() {
+    void lastHour_reportsTheTrafficBetweenTicks() {
         report.onTick();
         metrics.loop(0).onFinished(1, 100, 2_000_000);
         metrics.loop(1).onFinished(0, 100, 50_000_000);

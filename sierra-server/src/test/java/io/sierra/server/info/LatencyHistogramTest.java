@@ -18,7 +18,7 @@ class LatencyHistogramTest {
     }
 
     @Test
-    void percentileNanos_hundredValues_splitsThemAtTheirRank() {
+    void percentileNanos_oneOutlierInAHundred_appearsOnlyAboveP99() {
         LatencyHistogram histogram = new LatencyHistogram();
         for (int i = 0; i < 99; i++) {
             histogram.record(10);
@@ -31,7 +31,7 @@ class LatencyHistogramTest {
     }
 
     @Test
-    void record_beyondTheRange_countsAsTheLargest() {
+    void record_outOfRange_isClamped() {
         LatencyHistogram histogram = new LatencyHistogram();
         histogram.record(Long.MAX_VALUE);
         histogram.record(-5);

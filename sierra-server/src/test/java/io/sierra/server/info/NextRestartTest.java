@@ -10,19 +10,19 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** One answer from three nodes. */
+/** Tests the rolling restart readiness that is computed from the reports of three nodes. */
 final class NextRestartTest {
     private final SomeCluster cluster = new SomeCluster();
 
-    /** Answers that agree, with logs that end here. */
-    private List<ClusterStatus> answers(long... lastIndexes) {
-        List<ClusterStatus> answers = new ArrayList<>();
+    /** Returns one report per node, identical except for the last log index. */
+    private List<ClusterStatus> reports(long... lastIndexes) {
+        List<ClusterStatus> reports = new ArrayList<>();
         for (int node = 0; node < lastIndexes.length; node++) {
             cluster.nodeIndex = node;
             cluster.lastIndex = lastIndexes[node];
-            answers.add(cluster.status());
+            reports.add(cluster.status());
         }
-        return answers;
+        return reports;
     }
 
     private static String next(List<ClusterStatus> before, List<ClusterStatus> now) {
@@ -30,21 +30,21 @@ final class NextRestartTest {
     }
 
     private String next() {
-        List<ClusterStatus> answers = answers(100, 100, 100);
-        return next(answers, answers);
+        List<ClusterStatus> reports = reports(100, 100, 100);
+        return next(reports, reports);
     }
 
-    /** With appends on their way the lag is hardly ever 0. */
+    /** Under continuous appends, the instantaneous lag is rarely 0. */
     @Test
-    void of_followersThatHaveWhatWasConfirmedBefore_isReadyThoughTheyLag() {
-        List<ClusterStatus> before = answers(100, 90, 95);
+    void followersCaughtUpToAnEarlierCommitIndex_areReady() {
+        List<ClusterStatus> before = reports(100, 90, 95);
         assertThat(next(before, before)).isEqualTo("restart: wait, node 1 lags");
-        assertThat(next(before, answers(300, 100, 290))).isEqualTo("restart: ready");
-        assertThat(next(before, answers(300, 99, 290))).isEqualTo("restart: wait, node 1 lags");
+        assertThat(next(before, reports(300, 100, 290))).isEqualTo("restart: ready");
+        assertThat(next(before, reports(300, 99, 290))).isEqualTo("restart: wait, node 1 lags");
     }
 
     @Test
-    void of_clusterThatNeedsEachOfItsNodes_waits() {
+    void unhealthyCluster_isNotReady() {
         assertThat(next()).isEqualTo("restart: ready");
         cluster.down = Set.of(2);
         assertThat(next()).isEqualTo("restart: wait, partition 2 has no leader");
@@ -60,10 +60,10 @@ final class NextRestartTest {
         assertThat(next()).isEqualTo("restart: wait, the cluster has not formed yet");
     }
 
-    /** Its partitions have other leaders by then. */
+    /** The stopped node's partitions already have new leaders. */
     @Test
-    void of_nodeThatIsDownOrCannotWrite_waitsForIt() {
-        List<ClusterStatus> all = answers(100, 100, 100);
+    void nodeDownOrUnableToWrite_isNotReady() {
+        List<ClusterStatus> all = reports(100, 100, 100);
         assertThat(NextRestart.of(all, all, Set.of(2), Contact::plain))
                 .hasToString("restart: wait, node 2 cannot write to its disk");
         assertThat(next(all, all.subList(0, 2)))

@@ -18,7 +18,7 @@ class SlowLogTest {
     private final SlowLog log = new SlowLog(CLOCK, 10, 3);
 
     @Test
-    void isSlow_fromTheThresholdOn() {
+    void isSlow_thresholdIsInclusive() {
         assertThat(log.isSlow(9_999)).isFalse();
         assertThat(log.isSlow(10_000)).isTrue();
         log.slowerThanMicros(0);
@@ -28,7 +28,7 @@ class SlowLogTest {
     }
 
     @Test
-    void add_beyondTheLength_dropsTheOldest() {
+    void add_whenFull_dropsTheOldestEntry() {
         for (int i = 0; i < 5; i++) {
             log.add(20_500, Arguments.of("EGET", "x" + i), "127.0.0.1:5", "app");
         }
@@ -51,7 +51,7 @@ class SlowLogTest {
     }
 
     @Test
-    void arguments_areCutAsRedisDoes() {
+    void arguments_areTruncatedLikeInRedis() {
         String[] many = new String[40];
         Arrays.fill(many, "a");
         many[0] = "x".repeat(128);

@@ -10,12 +10,14 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Random and mutated bytes: nothing but requests and protocol errors may come out. */
+/**
+ * Feeds the decoder random and mutated bytes, which must yield only requests or protocol errors.
+ */
 class DecoderFuzzTest {
     private static final RespLimits LIMITS = new RespLimits(1000, 2000, 100, 3, 128);
     private static final int ROUNDS = 2000;
 
-    /** Bytes that matter to the decoder turn up often enough to get somewhere. */
+    /** Favors RESP syntax, so that random input gets past the first byte. */
     private static final byte[] ALPHABET =
             "*$+:-_#,(=!~%>|0123456789\r\n\r\n\r\n \"'\\x?PINGtxt:"
                     .getBytes(StandardCharsets.US_ASCII);
@@ -67,13 +69,13 @@ class DecoderFuzzTest {
     void aValidFrameAfterValidFramesIsDecoded(long seed) throws ProtocolException {
         Random random = new Random(seed);
         for (int round = 0; round < ROUNDS; round++) {
-            Feed feed = new Feed(LIMITS);
-            giveInPieces(validFrames(random, random.nextInt(6)), feed, random);
-            int before = feed.requests().size();
-            feed.give("*1\r\n$4\r\nLAST\r\n");
+            DecoderDriver driver = new DecoderDriver(LIMITS);
+            feedInChunks(validFrames(random, random.nextInt(6)), driver, random);
+            int before = driver.requests().size();
+            driver.feed("*1\r\n$4\r\nLAST\r\n");
 
-            assertThat(feed.requests()).hasSize(before + 1);
-            assertThat(feed.requests().getLast().isNamed("LAST")).isTrue();
+            assertThat(driver.requests()).hasSize(before + 1);
+            assertThat(driver.requests().getLast().isNamed("LAST")).isTrue();
         }
     }
 
@@ -86,16 +88,16 @@ class DecoderFuzzTest {
     }
 
     private static void decodeInPieces(byte[] bytes, Random random) {
-        Feed feed = new Feed(LIMITS);
+        DecoderDriver driver = new DecoderDriver(LIMITS);
         try {
-            giveInPieces(bytes, feed, random);
-            // Lengths and lines wait in the buffer; the bytes of strings do not.
-            assertThat(feed.unreadBytes()).isLessThanOrEqualTo(LIMITS.maxInlineBytes() + 2);
+            feedInChunks(bytes, driver, random);
+            // Only incomplete header lines stay in the buffer; string bodies are consumed.
+            assertThat(driver.unreadBytes()).isLessThanOrEqualTo(LIMITS.maxInlineBytes() + 2);
         } catch (ProtocolException e) {
             String reply = e.reply();
             assertThat(reply == null || reply.startsWith("ERR Protocol error: ")).isTrue();
         }
-        for (Arguments request : feed.requests()) {
+        for (Arguments request : driver.requests()) {
             assertThat(bytesOf(request)).isLessThanOrEqualTo(LIMITS.maxRequestBytes());
             assertThat(request.count()).isLessThanOrEqualTo(LIMITS.maxArrayLength());
         }
@@ -109,12 +111,12 @@ class DecoderFuzzTest {
         return bytes;
     }
 
-    private static void giveInPieces(byte[] bytes, Feed feed, Random random)
+    private static void feedInChunks(byte[] bytes, DecoderDriver driver, Random random)
             throws ProtocolException {
         int start = 0;
         while (start < bytes.length) {
             int end = Math.min(bytes.length, start + 1 + random.nextInt(40));
-            feed.give(Arrays.copyOfRange(bytes, start, end));
+            driver.feed(Arrays.copyOfRange(bytes, start, end));
             start = end;
         }
     }

@@ -19,7 +19,7 @@ class EntryFieldsTest {
                     "[1, 2]", "größe", "客户", "😀");
 
     @Test
-    void objectsAndArrays_areEmbedded_andAllElseIsAString() {
+    void encode_embedsJsonObjectsAndArraysAndQuotesOtherValues() {
         byte[] payload =
                 EntryFields.encode(
                         fields(
@@ -41,7 +41,7 @@ class EntryFieldsTest {
     }
 
     @Test
-    void repeatedNameOrBytes_getLengths() {
+    void encode_duplicateNameOrInvalidUtf8_usesTheBinaryFormat() {
         assertThat(EntryFields.encode(fields("a", "", "a", "b")))
                 .containsExactly(1, 0, 0, 0, 1, 'a', 0, 0, 0, 0, 0, 0, 0, 1, 'a', 0, 0, 0, 1, 'b');
         assertThat(EntryFields.encode(List.of(new byte[0], new byte[] {-1})))
@@ -49,7 +49,7 @@ class EntryFieldsTest {
     }
 
     @Test
-    void anyFields_comeBackAsTheyWere() {
+    void randomFields_surviveARoundTrip() {
         Random random = new Random(1);
         for (int round = 0; round < 5_000; round++) {
             List<byte[]> fields = new ArrayList<>();
@@ -72,7 +72,7 @@ class EntryFieldsTest {
     }
 
     @Test
-    void objectOfAnotherWriter_mayHaveBlanksAndEscapes() {
+    void decode_acceptsWhitespaceAndEscapes() {
         byte[] payload = " { \"gr\\u00f6\" : \"\\ud83d\\ude00\\/\" , \"a\": [ ] } ".getBytes(UTF_8);
 
         assertThat(EntryFields.decode(payload))
@@ -86,7 +86,7 @@ class EntryFieldsTest {
                 "{\"a\":\"\\ud83d\"}", "{\"a\":\"\\u12\"}", "{\"a\":{", "{\"a\":", "\1",
                         "\1\0\0\0\0", "\1\0\0\0\7a"
             })
-    void otherPayloads_haveNoFields(String payload) {
+    void decode_invalidPayload_returnsNull(String payload) {
         assertThat(EntryFields.decode(payload.getBytes(UTF_8))).isNull();
     }
 

@@ -32,7 +32,7 @@ class ErrorRepliesTest {
     }
 
     @Test
-    void ofTransaction_promisesThatNothingWasWrittenOnlyIfThatIsKnown() {
+    void ofTransaction_usesExecAbortOnlyIfTheOutcomeIsKnown() {
         Failure refused = new Failure.MailboxFull(3);
         Failure unknown = new Failure.WriteFailed(3, "worn out");
 
@@ -42,7 +42,7 @@ class ErrorRepliesTest {
     }
 
     @Test
-    void wrongExpectedVersion_everyVersionIsOneWord() {
+    void wrongExpectedVersion_matchesTheClientsRegexForEveryVersionKind() {
         Pattern parsedByClients =
                 Pattern.compile(
                         "current stream version is (\\S+) but expected (\\S+) for partition key"
@@ -78,7 +78,7 @@ class ErrorRepliesTest {
     }
 
     @Test
-    void refusals_haveTheWordsOfSierraDb() {
+    void errorTexts_matchTheRustServer() {
         assertThat(ErrorReplies.of(new Failure.InvalidArgument("invalid event id")))
                 .isEqualTo("INVALIDARG invalid event id");
         assertThat(ErrorReplies.of(new Failure.NoSuchPartition(99, 32)))
@@ -98,7 +98,7 @@ class ErrorRepliesTest {
     }
 
     @Test
-    void everyText_startsWithACode() {
+    void everyErrorText_startsWithACode() {
         List<Failure> failures =
                 List.of(
                         new Failure.DiskFull(1),

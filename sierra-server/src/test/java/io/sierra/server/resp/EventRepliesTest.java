@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Whole replies, byte for byte as clients know them. */
+/** Compares complete replies with the bytes that clients expect. */
 class EventRepliesTest {
     private static final String ID = "018bcfe5-687b-7abc-bb95-4123456789ab";
     private static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
@@ -105,7 +105,7 @@ class EventRepliesTest {
     }
 
     @Test
-    void preview_isTheSameButForLongValues() {
+    void preview_truncatesValuesAndAddsTheirLengths() {
         String lengths3 = "+metadata_bytes⏎:0⏎+payload_bytes⏎:1⏎";
         String lengths2 = "$14⏎metadata_bytes⏎:0⏎$13⏎payload_bytes⏎:1⏎";
 

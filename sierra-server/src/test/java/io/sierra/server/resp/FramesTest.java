@@ -18,7 +18,7 @@ final class FramesTest {
     private final List<String> closed = new ArrayList<>();
 
     @Test
-    void writeNext_takesPiecesOfBytesAndLongValuesInOrder() throws IOException {
+    void writeNext_emitsBytesAndLargeValuesInOrder() throws IOException {
         Frames frames = twoLongValues();
 
         assertThat(frames.lengthBytes()).isEqualTo(36);
@@ -35,7 +35,7 @@ final class FramesTest {
     }
 
     @Test
-    void heldBytes_doNotGrowWithLongValues() {
+    void heldBytes_areIndependentOfTheSizeOfLargeValues() {
         Frames shorter = new Frames(Unpooled.buffer(16));
         writer(shorter).value(LONG_BYTES, _ -> {}, () -> stored("x".repeat(LONG_BYTES)));
         Frames longer = new Frames(Unpooled.buffer(16));
@@ -46,7 +46,7 @@ final class FramesTest {
     }
 
     @Test
-    void moved_longValuesStayWhereTheyWere() throws IOException {
+    void move_preservesThePositionsOfLargeValues() throws IOException {
         Frames frames = twoLongValues();
         Frames target = new Frames(Unpooled.buffer());
         RespWriter out = writer(target);
@@ -60,7 +60,7 @@ final class FramesTest {
     }
 
     @Test
-    void moved_toAWriterThatTakesNone_theyAreCopied() {
+    void move_toAPlainBuffer_copiesLargeValues() {
         ByteBuf out = Unpooled.buffer();
         new RespWriter(out, RespVersion.RESP3).bulk(twoLongValues());
 
@@ -70,7 +70,7 @@ final class FramesTest {
     }
 
     @Test
-    void cut_closesWhatCameAfter() throws IOException {
+    void cut_closesTheDiscardedLargeValues() throws IOException {
         Frames frames = twoLongValues();
         frames.cut("$12\r\n\r\n".length());
 
@@ -79,7 +79,7 @@ final class FramesTest {
     }
 
     @Test
-    void release_closesAll() {
+    void release_closesAllLargeValues() {
         twoLongValues().release();
 
         assertThat(closed).hasSize(2);
@@ -106,7 +106,7 @@ final class FramesTest {
         return out.toString(StandardCharsets.US_ASCII);
     }
 
-    /** Notes when it is closed. */
+    /** Returns stored bytes that record when they are closed. */
     private StoredBytes stored(String text) {
         StoredBytes bytes = StoredBytes.of(text.getBytes(StandardCharsets.US_ASCII));
         return new StoredBytes() {

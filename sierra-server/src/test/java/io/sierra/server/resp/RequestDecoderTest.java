@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RequestDecoderTest {
-    /** Bulk 100 bytes, request 150 bytes, 10 elements, 2 levels, lines of 64 bytes. */
+    /** Limits of 100 bytes per string, 150 per request, 10 elements, 2 levels and 64 per line. */
     private static final RespLimits TIGHT = new RespLimits(100, 150, 10, 2, 64);
 
     private static final String MIXED =
@@ -36,16 +36,16 @@ class RequestDecoderTest {
 
     @Test
     void decode_pipeline_givesRequestsInOrder() throws ProtocolException {
-        Feed feed = Feed.of(MIXED);
+        DecoderDriver driver = DecoderDriver.of(MIXED);
 
-        assertThat(feed.words()).isEqualTo(MIXED_WORDS);
-        assertThat(feed.unreadBytes()).isZero();
-        assertThat(feed.isInsideRequest()).isFalse();
+        assertThat(driver.words()).isEqualTo(MIXED_WORDS);
+        assertThat(driver.unreadBytes()).isZero();
+        assertThat(driver.isInsideRequest()).isFalse();
     }
 
-    /** Thousands of idle connections would fill the heap, each with the password of its login. */
+    /** Otherwise thousands of idle connections would each retain a request, including passwords. */
     @Test
-    void decode_requestIsTaken_isForgotten() throws Exception {
+    void decode_doesNotRetainTheReturnedRequest() throws Exception {
         RequestDecoder decoder = new RequestDecoder(RespLimits.DEFAULT);
         ByteBuf bytes = Unpooled.copiedBuffer("*1\r\n$4\r\nPING\r\n", StandardCharsets.US_ASCII);
         WeakReference<Arguments> request = new WeakReference<>(decoder.decode(bytes));
@@ -59,23 +59,23 @@ class RequestDecoderTest {
     }
 
     @Test
-    void decode_byteByByte_givesTheSame() throws ProtocolException {
-        Feed feed = new Feed(RespLimits.DEFAULT).giveByteByByte(MIXED);
+    void decode_byteByByte_returnsTheSameRequests() throws ProtocolException {
+        DecoderDriver driver = new DecoderDriver(RespLimits.DEFAULT).feedByteByByte(MIXED);
 
-        assertThat(feed.words()).isEqualTo(MIXED_WORDS);
+        assertThat(driver.words()).isEqualTo(MIXED_WORDS);
     }
 
     @Test
-    void decode_splitAnywhere_givesTheSame() throws ProtocolException {
+    void decode_splitAnywhere_returnsTheSameRequests() throws ProtocolException {
         for (int split = 0; split <= MIXED.length(); split++) {
-            Feed feed = new Feed(RespLimits.DEFAULT);
-            feed.give(MIXED.substring(0, split)).give(MIXED.substring(split));
-            assertThat(feed.words()).as("split at %s", split).isEqualTo(MIXED_WORDS);
+            DecoderDriver driver = new DecoderDriver(RespLimits.DEFAULT);
+            driver.feed(MIXED.substring(0, split)).feed(MIXED.substring(split));
+            assertThat(driver.words()).as("split at %s", split).isEqualTo(MIXED_WORDS);
         }
     }
 
     @Test
-    void decode_elementsOfEveryKind_keepTheirKind() throws ProtocolException {
+    void decode_preservesTheRespTypeOfEachElement() throws ProtocolException {
         String[] frames = {
             "$1⏎c⏎",
             "+s⏎",
@@ -93,7 +93,7 @@ class RequestDecoderTest {
             "!1⏎x⏎"
         };
         String input = "*" + frames.length + "⏎" + String.join("", frames);
-        Arguments request = Feed.of(input.replace("⏎", "\r\n")).requests().getFirst();
+        Arguments request = DecoderDriver.of(input.replace("⏎", "\r\n")).requests().getFirst();
 
         List<ArgumentKind> kinds =
                 IntStream.range(0, request.count()).mapToObj(request::kind).toList();
@@ -128,12 +128,12 @@ class RequestDecoderTest {
                     "a"b⏎             | unbalanced quotes in request
                     """,
             quoteCharacter = '`')
-    void decode_malformedFrame_failsWithTheWordsOfRedis(String input, String problem) {
+    void decode_malformedFrame_failsWithTheRedisErrorText(String input, String problem) {
         assertFails(input.replace("⏎", "\r\n"), RespLimits.DEFAULT, problem);
     }
 
     @Test
-    void decode_attribute_isNoArgument() {
+    void decode_attributeFrame_isAProtocolError() {
         assertFails("*2\r\n$4\r\nPING\r\n|1\r\n", RespLimits.DEFAULT, "expected '$', got '|'");
     }
 
@@ -146,9 +146,9 @@ class RequestDecoderTest {
                 "Host: localhost\r\n",
                 "\026\003\001"
             })
-    void decode_otherProtocol_isClosedWithoutAWord(String input) {
+    void decode_httpOrTlsInput_failsWithoutAReply(String input) {
         ProtocolException failure =
-                catchThrowableOfType(ProtocolException.class, () -> Feed.of(input));
+                catchThrowableOfType(ProtocolException.class, () -> DecoderDriver.of(input));
 
         assertThat(failure.reply()).isNull();
     }
@@ -166,70 +166,75 @@ class RequestDecoderTest {
     @Test
     void decode_protocolError_hasNoStackTrace() {
         ProtocolException failure =
-                catchThrowableOfType(ProtocolException.class, () -> Feed.of("*x\r\n"));
+                catchThrowableOfType(ProtocolException.class, () -> DecoderDriver.of("*x\r\n"));
 
         assertThat(failure.getStackTrace()).isEmpty();
     }
 
     @Test
-    void decode_bytesBehindABulk_areNotLookedAt() throws ProtocolException {
-        assertThat(Feed.of("*1\r\n$4\r\nPINGxx*1\r\n$1\r\nxyy").words())
+    void decode_bulkStringTerminator_isNotValidated() throws ProtocolException {
+        assertThat(DecoderDriver.of("*1\r\n$4\r\nPINGxx*1\r\n$1\r\nxyy").words())
                 .containsExactly(List.of("PING"), List.of("x"));
     }
 
     @Test
-    void decode_inlineWithQuotesAndEscapes_likeRedis() throws ProtocolException {
-        assertThat(Feed.of("ECHO \"he\\x41 \\n llo\" 'a\\'b' \"\" a\"b\"\n").words())
+    void decode_inlineCommand_handlesQuotesAndEscapesLikeRedis() throws ProtocolException {
+        assertThat(DecoderDriver.of("ECHO \"he\\x41 \\n llo\" 'a\\'b' \"\" a\"b\"\n").words())
                 .containsExactly(List.of("ECHO", "heA \n llo", "a'b", "", "ab"));
     }
 
     @Test
-    void decode_nameOfWrongKind_isRefusedAndTheNextIsRead() throws ProtocolException {
-        Feed feed = Feed.of("*2\r\n:5\r\n$1\r\nx\r\nPING\r\n");
+    void decode_nonStringCommandName_isRejectedAndDecodingContinues() throws ProtocolException {
+        DecoderDriver driver = DecoderDriver.of("*2\r\n:5\r\n$1\r\nx\r\nPING\r\n");
 
-        assertThat(feed.requests().getFirst().refusal())
+        assertThat(driver.requests().getFirst().refusal())
                 .isEqualTo("INVALIDARG invalid type for command name");
-        assertThat(feed.requests().getLast().isNamed("PING")).isTrue();
+        assertThat(driver.requests().getLast().isNamed("PING")).isTrue();
     }
 
     @Test
-    void decode_bulkAboveTheLimit_isRefusedAndTheNextIsRead() throws ProtocolException {
+    void decode_bulkAboveTheLimit_isRejectedAndDecodingContinues() throws ProtocolException {
         String tooLarge = "*3\r\n$1\r\nx\r\n$101\r\n" + "y".repeat(101) + "\r\n$1\r\nz\r\n";
-        Feed feed = new Feed(TIGHT).giveByteByByte(tooLarge + "PING\r\n");
+        DecoderDriver driver = new DecoderDriver(TIGHT).feedByteByByte(tooLarge + "PING\r\n");
 
-        assertThat(feed.requests().getFirst().refusal())
+        assertThat(driver.requests().getFirst().refusal())
                 .isEqualTo("ERR argument of 101 bytes is larger than the limit of 100");
-        assertThat(feed.words()).containsExactly(List.of(), List.of("PING"));
+        assertThat(driver.words()).containsExactly(List.of(), List.of("PING"));
     }
 
     @Test
-    void decode_bulkAtTheLimit_isTaken() throws ProtocolException {
-        Feed feed = new Feed(TIGHT).give("*2\r\n$1\r\nx\r\n$100\r\n" + "y".repeat(100) + "\r\n");
+    void decode_bulkAtTheLimit_isAccepted() throws ProtocolException {
+        DecoderDriver driver =
+                new DecoderDriver(TIGHT)
+                        .feed("*2\r\n$1\r\nx\r\n$100\r\n" + "y".repeat(100) + "\r\n");
 
-        assertThat(feed.words()).containsExactly(List.of("x", "y".repeat(100)));
+        assertThat(driver.words()).containsExactly(List.of("x", "y".repeat(100)));
     }
 
     @Test
-    void decode_requestAboveTheLimit_isRefusedAndTheNextIsRead() throws ProtocolException {
+    void decode_requestAboveTheLimit_isRejectedAndDecodingContinues() throws ProtocolException {
         String half = "$76\r\n" + "y".repeat(76) + "\r\n";
-        Feed feed = new Feed(TIGHT).give("*3\r\n$1\r\nx\r\n" + half + half + "PING\r\n");
+        DecoderDriver driver =
+                new DecoderDriver(TIGHT).feed("*3\r\n$1\r\nx\r\n" + half + half + "PING\r\n");
 
-        assertThat(feed.requests().getFirst().refusal())
+        assertThat(driver.requests().getFirst().refusal())
                 .isEqualTo("ERR command is larger than the limit of 150 bytes");
-        assertThat(feed.words()).containsExactly(List.of(), List.of("PING"));
+        assertThat(driver.words()).containsExactly(List.of(), List.of("PING"));
     }
 
     @Test
     void decode_arrayAboveTheLimit_isAProtocolError() throws ProtocolException {
         assertFails("*11\r\n", TIGHT, "invalid multibulk length");
-        assertThat(new Feed(TIGHT).give("*10\r\n" + "+a\r\n".repeat(10)).requests()).hasSize(1);
+        assertThat(new DecoderDriver(TIGHT).feed("*10\r\n" + "+a\r\n".repeat(10)).requests())
+                .hasSize(1);
         assertFails("*1\r\n*11\r\n", TIGHT, "invalid multibulk length");
     }
 
     @Test
     void decode_nestingAboveTheLimit_isAProtocolError() throws ProtocolException {
         assertFails("*1\r\n*1\r\n*1\r\n*1\r\n", TIGHT, "too deep nesting");
-        assertThat(new Feed(TIGHT).give("*2\r\n+x\r\n*1\r\n*1\r\n+a\r\n").requests()).hasSize(1);
+        assertThat(new DecoderDriver(TIGHT).feed("*2\r\n+x\r\n*1\r\n*1\r\n+a\r\n").requests())
+                .hasSize(1);
     }
 
     @ParameterizedTest
@@ -246,71 +251,72 @@ class RequestDecoderTest {
 
     @Test
     void decode_lineFeedOnly_waitsForMore() throws ProtocolException {
-        assertThat(Feed.of("*1\n$4\nPING\n").requests()).isEmpty();
+        assertThat(DecoderDriver.of("*1\n$4\nPING\n").requests()).isEmpty();
     }
 
     @Test
-    void decode_declaredLength_isNotBelievedBeforeItsBytesCome() throws ProtocolException {
+    void decode_declaredLength_isNotAllocatedBeforeTheBytesArrive() throws ProtocolException {
         long before = usedMemory();
-        Feed[] feeds = new Feed[64];
-        for (int i = 0; i < feeds.length; i++) {
-            feeds[i] = Feed.of("*1000000\r\n$33554432\r\nx");
+        DecoderDriver[] drivers = new DecoderDriver[64];
+        for (int i = 0; i < drivers.length; i++) {
+            drivers[i] = DecoderDriver.of("*1000000\r\n$33554432\r\nx");
         }
         long used = usedMemory() - before;
 
-        assertThat(feeds[0].isInsideRequest()).isTrue();
+        assertThat(drivers[0].isInsideRequest()).isTrue();
         assertThat(used).isLessThan(64L << 20); // 2 GiB were declared.
     }
 
     @Test
-    void decode_noMemory_isRefusedWhateverIsMissingAndTheNextIsRead() throws ProtocolException {
+    void decode_memoryBudgetExhausted_isRejectedAndDecodingContinues() throws ProtocolException {
         int length = 100_000;
         for (int left : new int[] {0, length / 4, length / 2}) {
             List<Long> taken = new ArrayList<>();
-            Feed feed = new Feed(RespLimits.DEFAULT, memory(left, taken));
-            feed.give("*2\r\n$4\r\nECHO\r\n$" + length + "\r\n");
+            DecoderDriver driver = new DecoderDriver(RespLimits.DEFAULT, memory(left, taken));
+            driver.feed("*2\r\n$4\r\nECHO\r\n$" + length + "\r\n");
             for (int i = 0; i < 10; i++) {
-                feed.give("x".repeat(length / 10));
+                driver.feed("x".repeat(length / 10));
             }
-            feed.give("\r\nPING\r\n");
+            driver.feed("\r\nPING\r\n");
 
-            assertThat(feed.requests().getFirst().refusal())
+            assertThat(driver.requests().getFirst().refusal())
                     .startsWith("MAILBOXFULL limits.memory_bytes is used up");
-            assertThat(feed.words()).containsExactly(List.of(), List.of("PING"));
+            assertThat(driver.words()).containsExactly(List.of(), List.of("PING"));
         }
     }
 
     @Test
-    void decode_ordinaryRequests_askForNoMemory() throws ProtocolException {
+    void decode_smallRequests_reserveNoMemory() throws ProtocolException {
         List<Long> taken = new ArrayList<>();
-        Feed feed = new Feed(RespLimits.DEFAULT, memory(/* left= */ 0, taken));
+        DecoderDriver driver = new DecoderDriver(RespLimits.DEFAULT, memory(/* left= */ 0, taken));
         String request = "*2\r\n$4\r\nECHO\r\n$10000\r\n" + "x".repeat(10_000) + "\r\n";
 
-        assertThat(feed.give(request.repeat(100)).requests()).hasSize(100);
+        assertThat(driver.feed(request.repeat(100)).requests()).hasSize(100);
         assertThat(taken).isEmpty();
     }
 
     @Test
-    void decode_manyArguments_takeMemoryForEach() throws ProtocolException {
+    void decode_manyArguments_reserveMemoryForEach() throws ProtocolException {
         List<Long> taken = new ArrayList<>();
-        Feed feed = new Feed(RespLimits.DEFAULT, memory(Integer.MAX_VALUE, taken));
-        feed.give("*10000\r\n" + "$1\r\nx\r\n".repeat(10_000));
+        DecoderDriver driver =
+                new DecoderDriver(RespLimits.DEFAULT, memory(Integer.MAX_VALUE, taken));
+        driver.feed("*10000\r\n" + "$1\r\nx\r\n".repeat(10_000));
 
-        assertThat(feed.requests()).hasSize(1);
+        assertThat(driver.requests()).hasSize(1);
         assertThat(taken.stream().mapToLong(Long::longValue).sum()).isGreaterThan(900_000);
     }
 
-    /** Memory with so much left, which notes what is taken. */
+    /** Returns a budget of {@code left} bytes that records its reservations in {@code taken}. */
     private static RequestMemory memory(long left, List<Long> taken) {
         return new RequestMemory() {
             @Override
             public boolean tryTake(long lengthBytes) {
-                boolean isThere =
+                boolean fits =
                         taken.stream().mapToLong(Long::longValue).sum() + lengthBytes <= left;
-                if (isThere) {
+                if (fits) {
                     taken.add(lengthBytes);
                 }
-                return isThere;
+                return fits;
             }
 
             @Override
@@ -327,11 +333,11 @@ class RequestDecoderTest {
 
     private static void assertFails(String input, RespLimits limits, String problem) {
         String expected = "ERR Protocol error: " + problem;
-        assertThatThrownBy(() -> new Feed(limits).give(input))
+        assertThatThrownBy(() -> new DecoderDriver(limits).feed(input))
                 .isInstanceOfSatisfying(
                         ProtocolException.class,
                         failure -> assertThat(failure.reply()).isEqualTo(expected));
-        assertThatThrownBy(() -> new Feed(limits).giveByteByByte(input))
+        assertThatThrownBy(() -> new DecoderDriver(limits).feedByteByByte(input))
                 .as("byte by byte")
                 .isInstanceOfSatisfying(
                         ProtocolException.class,

@@ -87,7 +87,7 @@ class RespWriterTest {
         "Infinity, inf",
         "-Infinity, -inf"
     })
-    void number_hasNoExponentAndNoSuperfluousZeros(double value, String text) {
+    void number_hasNoExponentOrTrailingZeros(double value, String text) {
         expect(
                 writer -> writer.number(value),
                 "$" + text.length() + "⏎" + text + "⏎",
@@ -95,13 +95,13 @@ class RespWriterTest {
     }
 
     @Test
-    void lineEndsInErrorsAndSimpleStrings_becomeBlanks() {
+    void lineBreaksInErrorsAndSimpleStrings_becomeSpaces() {
         expect(writer -> writer.error("ERR a\r\n-OK b\nc"), "-ERR a  -OK b c⏎", "-ERR a  -OK b c⏎");
         expect(writer -> writer.simple("a\rb"), "+a b⏎", "+a b⏎");
     }
 
     @Test
-    void name_thatWouldBreakASimpleString_isBulk() {
+    void name_unsafeAsSimpleString_isWrittenAsBulkString() {
         expect(writer -> writer.name(utf8("s1")), "$2⏎s1⏎", "+s1⏎");
         expect(writer -> writer.name(utf8("OK")), "$2⏎OK⏎", "$2⏎OK⏎");
         expect(writer -> writer.name(utf8("ok")), "$2⏎ok⏎", "+ok⏎");

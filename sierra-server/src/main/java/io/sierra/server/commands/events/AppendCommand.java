@@ -25,29 +25,29 @@ public final class AppendCommand implements ServerCommand {
 
     @Override
     public Request parse(Words words, Client client) {
-        EventDraft draft = EventDraft.take(words, "stream id");
-        boolean hasThirdValue = draft.takeThirdValue(words);
-        PartitionKey named = null;
+        EventArguments draft = EventArguments.take(words, "stream id");
+        boolean hasPositionalPayload = draft.takePositionalPayload(words);
+        PartitionKey explicitKey = null;
         while (!words.atEnd()) {
-            if (words.takeKeyword(EventDraft.PARTITION_KEY)) {
+            if (words.takeKeyword(EventArguments.PARTITION_KEY)) {
                 PartitionKey key = words.takeOptionalKey();
-                Words.requireFirst(named == null, "partition key");
-                named = key;
-            } else if (hasThirdValue && words.isKeyword(EventDraft.PAYLOAD)) {
+                Words.requireFirst(explicitKey == null, "partition key");
+                explicitKey = key;
+            } else if (hasPositionalPayload && words.isKeyword(EventArguments.PAYLOAD)) {
                 throw Words.invalidArgument("payload already specified as third value: " + FORM);
             } else if (!draft.takeOption(words)) {
-                throw hasThirdValue && words.isText()
+                throw hasPositionalPayload && words.isText()
                         ? Words.invalidArgument("too many values: " + FORM)
                         : words.unexpected(OPTIONS);
             }
         }
         draft.requireVersion(words.options());
-        PartitionKey key = words.keyOf(draft.streamId(), named);
+        PartitionKey key = words.keyOf(draft.streamId(), explicitKey);
         return new Request.Append(new Command.Append(key, draft.toEvent()));
     }
 
     @Override
     public int shownElements(Arguments request) {
-        return EventDraft.shownElements(request);
+        return EventArguments.shownElements(request);
     }
 }

@@ -21,13 +21,13 @@ import java.util.List;
  * <event_name> …] [IF_EXISTS]}.
  */
 public final class AppendManyCommand implements ServerCommand {
-    /** All options but PAYLOAD and METADATA: anything may follow those, even an event's name. */
+    /** Omits PAYLOAD and METADATA, whose arbitrary values cannot be told from an event name. */
     private static final OptionWords MISSPELT =
             new OptionWords(
-                    EventDraft.EVENT_ID,
-                    EventDraft.PARTITION_KEY,
-                    EventDraft.EXPECTED_VERSION,
-                    EventDraft.TIMESTAMP);
+                    EventArguments.EVENT_ID,
+                    EventArguments.PARTITION_KEY,
+                    EventArguments.EXPECTED_VERSION,
+                    EventArguments.TIMESTAMP);
 
     private static final String AFTER_EVENT =
             "stream id, event name, EVENT_ID, EXPECTED_VERSION, TIMESTAMP, PAYLOAD, METADATA or"
@@ -36,29 +36,29 @@ public final class AppendManyCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {
         PartitionKey key = words.takePartitionKey();
-        List<EventDraft> drafts = new ArrayList<>();
+        List<EventArguments> drafts = new ArrayList<>();
         do {
             drafts.add(takeEvent(words, drafts.isEmpty() ? "stream id" : AFTER_EVENT));
         } while (!words.atEnd() && !isIfExists(words));
         List<StreamCheck> checks =
                 words.atEnd()
                         ? List.of()
-                        : List.of(existence(drafts.getFirst().streamId(), client));
+                        : List.of(existsCheck(drafts.getFirst().streamId(), client));
         List<NewEvent> events = new ArrayList<>(drafts.size());
-        for (EventDraft draft : drafts) {
+        for (EventArguments draft : drafts) {
             draft.requireVersion(words.options());
-            var _ = words.keyOf(draft.streamId(), key); // refuses a wrong one
+            var _ = words.keyOf(draft.streamId(), key); // throws if the key does not match
             events.add(draft.toEvent());
         }
         return new Request.Append(new Command.AppendMany(key, events, checks));
     }
 
-    /** As the last word it cannot be a stream id, which an event name would have to follow. */
+    /** IF_EXISTS in last position cannot be a stream id, because an event name would follow. */
     private static boolean isIfExists(Words words) {
         return words.remaining() == 1 && words.isKeyword("IF_EXISTS");
     }
 
-    private static StreamCheck existence(StreamId streamId, Client client) {
+    private static StreamCheck existsCheck(StreamId streamId, Client client) {
         if (client.transaction().isOpen()) {
             throw Words.invalidArgument(
                     "IF_EXISTS is not allowed inside MULTI: use ECHECK <stream_id> exists");
@@ -66,23 +66,23 @@ public final class AppendManyCommand implements ServerCommand {
         return new StreamCheck(streamId, ExpectedVersion.exists(), /* eventsBefore= */ 0);
     }
 
-    private static EventDraft takeEvent(Words words, String expectedStreamId) {
-        EventDraft draft = EventDraft.take(words, expectedStreamId);
+    private static EventArguments takeEvent(Words words, String expectedStreamId) {
+        EventArguments draft = EventArguments.take(words, expectedStreamId);
         boolean hasMore = true;
         while (hasMore) {
             hasMore = draft.takeOption(words);
         }
-        if (words.isKeyword(EventDraft.PARTITION_KEY)) { // must not pass as a stream id
+        if (words.isKeyword(EventArguments.PARTITION_KEY)) { // must not be parsed as a stream id
             throw Words.invalidArgument(
                     "EMAPPEND has no PARTITION_KEY option: pass the partition key as the first"
                             + " argument");
         }
-        MISSPELT.refuseMisspelt(words, option -> EventDraft.takeValueOf(option, words));
+        MISSPELT.refuseMisspelt(words, option -> EventArguments.takeValueOf(option, words));
         return draft;
     }
 
     @Override
     public int shownElements(Arguments request) {
-        return EventDraft.shownElements(request);
+        return EventArguments.shownElements(request);
     }
 }

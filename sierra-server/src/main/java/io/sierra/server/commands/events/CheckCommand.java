@@ -14,15 +14,16 @@ import java.util.List;
 
 /**
  * {@code ECHECK <stream_id> <version|exists|empty> [PARTITION_KEY <uuid>]}: makes a transaction
- * depend on a stream that it only reads.
+ * conditional on the version of a stream without appending to the stream.
  */
 public final class CheckCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {
         StreamId streamId = words.takeStreamId("stream id");
         ExpectedVersion expected = takeExpected(words);
-        PartitionKey named = words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
-        PartitionKey key = words.keyOf(streamId, named);
+        PartitionKey explicitKey =
+                words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
+        PartitionKey key = words.keyOf(streamId, explicitKey);
         words.requireEnd();
         if (!client.transaction().isOpen()) {
             throw new RefusedException("ERR ECHECK without MULTI");

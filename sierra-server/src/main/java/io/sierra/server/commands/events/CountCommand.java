@@ -11,7 +11,7 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.server.resp.StreamReplies;
 import java.io.IOException;
 
-/** {@code ECOUNT [PREFIX <text>] [BY NAME|DAY]}: how many streams and events there are. */
+/** {@code ECOUNT [PREFIX <text>] [BY NAME|DAY]}: counts streams and events. */
 public final class CountCommand implements ServerCommand {
     @Override
     public String insteadInTransaction() {

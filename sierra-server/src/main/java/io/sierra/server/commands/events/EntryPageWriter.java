@@ -6,9 +6,8 @@ import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventView;
 
-/** Encodes the events of a page as Redis shows the entries of its streams. */
+/** Encodes a page of events as Redis Streams entries. */
 public final class EntryPageWriter extends PageWriter {
-    /** An empty page. */
     public EntryPageWriter(Frames entries, RespVersion version, int maxBytes, int longFromBytes) {
         super(entries, version, maxBytes, longFromBytes);
     }

@@ -13,8 +13,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code EERASE <stream_id> <start> <end> [PARTITION_KEY <uuid>] [EVENT_ID <uuid>]}: erases events
- * of a stream for good.
+ * {@code EERASE <stream_id> <start> <end> [PARTITION_KEY <uuid>] [EVENT_ID <uuid>]}: permanently
+ * erases the contents of a range of events.
  */
 public final class EraseCommand implements ServerCommand {
     @Override
@@ -31,10 +31,11 @@ public final class EraseCommand implements ServerCommand {
                         ? Long.MAX_VALUE
                         : words.takeNumber("last version (+ or number)");
         StreamOrder order = StreamOrder.take(words, streamId, Erasure.EVENT_NAME);
-        return order.request(client, new Erase(order, first, last), order::write);
+        return order.request(client, new EraseTombstoneFactory(order, first, last), order::write);
     }
 
-    private record Erase(StreamOrder order, long first, long last) implements StreamOrder.Maker {
+    private record EraseTombstoneFactory(StreamOrder order, long first, long last)
+            implements StreamOrder.Maker {
         @Override
         public @Nullable EraseOrder make(
                 EventReader reader, int partitionId, long watermark, String user)

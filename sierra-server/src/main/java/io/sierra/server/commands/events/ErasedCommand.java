@@ -11,10 +11,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * {@code EERASED [<stream_id>]}: tells for each node whether erased events may still be in its
- * files.
- */
+/** {@code EERASED [<stream_id>]}: reports for each node whether erased data may remain on disk. */
 public final class ErasedCommand implements ServerCommand {
     private static final int FIELDS = 5;
 
@@ -61,7 +58,7 @@ public final class ErasedCommand implements ServerCommand {
         }
     }
 
-    /** Writes a number, or null for one that is not known. */
+    /** Writes a number, or null if the number is negative (unknown). */
     private static void number(long number, RespWriter out) {
         if (number < 0) {
             out.nullValue();

@@ -18,24 +18,25 @@ import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 
 /**
- * {@code ESLIFE <stream_id> [PARTITION_KEY <uuid>] [WITH TRIMMED]}: where the present life of a
- * stream begins, and what is left of it.
+ * {@code ESLIFE <stream_id> [PARTITION_KEY <uuid>] [WITH TRIMMED]}: returns the version at which
+ * the current stream generation starts, and the range of versions that have not expired.
  */
 public final class LifeCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {
         StreamId streamId = words.takeStreamId("stream id");
-        PartitionKey named = words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
-        PartitionKey key = words.keyOf(streamId, named);
+        PartitionKey explicitKey =
+                words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
+        PartitionKey key = words.keyOf(streamId, explicitKey);
         boolean withTrimmed = words.takeKeyword("WITH");
         if (withTrimmed && !words.takeKeyword("TRIMMED")) {
             throw words.unexpected("TRIMMED");
         }
         words.requireEnd();
-        return new StreamLife(streamId, key, withTrimmed);
+        return new GenerationRead(streamId, key, withTrimmed);
     }
 
-    private record StreamLife(StreamId streamId, PartitionKey key, boolean withTrimmed)
+    private record GenerationRead(StreamId streamId, PartitionKey key, boolean withTrimmed)
             implements Read {
         @Override
         public int partitionIn(Node node) {
@@ -44,7 +45,7 @@ public final class LifeCommand implements ServerCommand {
 
         @Override
         public Read seenBy(User user, HiddenStreams hidden) {
-            return new StreamLife(hidden.seenBy(user, streamId), key, withTrimmed);
+            return new GenerationRead(hidden.seenBy(user, streamId), key, withTrimmed);
         }
 
         @Override
@@ -62,19 +63,20 @@ public final class LifeCommand implements ServerCommand {
             EventReader reader = context.reader();
             long last = reader.streamVersion(streamId, key, context.watermark());
             long first = last < 0 ? -1 : reader.firstVersion(streamId, key, context.watermark());
-            boolean hasLostEvents = last >= 0 && first != 0;
-            long begins = hasLostEvents ? reader.lifeStart(streamId, key, context.watermark()) : 0;
+            boolean hasExpiredEvents = last >= 0 && first != 0;
+            long generationStart =
+                    hasExpiredEvents ? reader.lifeStart(streamId, key, context.watermark()) : 0;
             long trimmedMillis =
-                    withTrimmed && hasLostEvents
+                    withTrimmed && hasExpiredEvents
                             ? reader.trimHistory(streamId, key, context.watermark()).latestMillis()
                             : TrimDetails.UNKNOWN;
             out.mapHeader(withTrimmed ? 5 : 4);
             out.bulk("begins");
-            out.integer(begins);
+            out.integer(generationStart);
             out.bulk("first_version");
             VersionCommand.writeLast(first, out);
             out.bulk("last_version");
-            VersionCommand.writeLast(Math.max(last, begins - 1), out);
+            VersionCommand.writeLast(Math.max(last, generationStart - 1), out);
             out.bulk("can_expire");
             out.bool(context.node().features().contains(Features.EXPIRED));
             if (withTrimmed) {

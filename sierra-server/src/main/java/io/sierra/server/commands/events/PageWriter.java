@@ -9,9 +9,9 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import java.util.function.ToLongFunction;
 
-/** Encodes the events of a page until it is full. */
+/** Encodes events into one page of a reply until the page reaches its size limit. */
 public class PageWriter implements EventVisitor {
-    /** Room for the fixed parts of an event, in either protocol. */
+    /** Upper bound on the encoded size of an event's fixed-length fields, in RESP2 or RESP3. */
     private static final int FIXED_PARTS_BYTES = 512;
 
     private final Frames events;
@@ -22,17 +22,23 @@ public class PageWriter implements EventVisitor {
     private int count;
     private long cutAt = ScanRange.NO_MORE;
 
-    /** An empty page of events as they are. */
+    /** Creates an empty page of complete events. */
     public PageWriter(Frames events, RespVersion version, int maxBytes, int longFromBytes) {
-        this(events, version, maxBytes, longFromBytes, EventView::partitionSequence, Scan.WHOLE);
+        this(
+                events,
+                version,
+                maxBytes,
+                longFromBytes,
+                EventView::partitionSequence,
+                ScanRequest.WHOLE);
     }
 
     /**
-     * An empty page.
+     * Creates an empty page.
      *
-     * @param position of an event in the range that is read
-     * @param previewBytes most bytes of metadata and payload, so that long events delay nobody; or
-     *     {@link Scan#WHOLE}
+     * @param position returns an event's position (version or sequence) in the scanned range
+     * @param previewBytes length at which metadata and payload are truncated, or {@link
+     *     ScanRequest#WHOLE}
      */
     PageWriter(
             Frames events,
@@ -59,29 +65,24 @@ public class PageWriter implements EventVisitor {
         return true;
     }
 
-    /** Encodes an event. */
     protected void write(EventView event, RespWriter out) {
-        if (previewBytes == Scan.WHOLE) {
+        if (previewBytes == ScanRequest.WHOLE) {
             EventReplies.event(event, out);
         } else {
             EventReplies.preview(event, previewBytes, out);
         }
     }
 
-    /** Number of events on the page. */
     public final int count() {
         return count;
     }
 
-    /** Whether an event was left out because the page is full. */
+    /** Returns true if an event was omitted because the page is full. */
     public final boolean isCut() {
         return cutAt != ScanRange.NO_MORE;
     }
 
-    /**
-     * Position of the event that was left out because the page is full, or {@link
-     * ScanRange#NO_MORE}.
-     */
+    /** Returns the position of the first omitted event, or {@link ScanRange#NO_MORE}. */
     final long cutAt() {
         return cutAt;
     }
@@ -95,6 +96,8 @@ public class PageWriter implements EventVisitor {
     }
 
     private int shownBytes(int lengthBytes) {
-        return previewBytes == Scan.WHOLE ? lengthBytes : Math.min(lengthBytes, previewBytes);
+        return previewBytes == ScanRequest.WHOLE
+                ? lengthBytes
+                : Math.min(lengthBytes, previewBytes);
     }
 }

@@ -21,11 +21,11 @@ public final class PartitionScanCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {
         PartitionSelector partition = words.takePartition();
-        ScanWords scan = new ScanWords(words, "sequence", /* ofStream= */ false);
+        ScanArguments scan = new ScanArguments(words, "sequence", /* ofStream= */ false);
         return new ScanPartition(partition, scan.scan());
     }
 
-    record ScanPartition(PartitionSelector partition, Scan scan) implements Read {
+    record ScanPartition(PartitionSelector partition, ScanRequest scan) implements Read {
         @Override
         public int partitionIn(Node node) {
             return partition.idIn(node.partitioning());

@@ -18,7 +18,7 @@ final class PolicyPermissions {
 
     private PolicyPermissions() {}
 
-    /** Rejects a user who may not append to every stream that a pattern names. */
+    /** Rejects a user who may not append to every stream that matches the pattern. */
     static void requireAppend(@Nullable User user, String pattern) {
         if (user == null) {
             return;

@@ -18,9 +18,9 @@ final class PolicyReplies {
     private PolicyReplies() {}
 
     /**
-     * Writes the list of policies.
+     * Writes the list of retention policies.
      *
-     * @param clockWarning null unless a node waits for {@code ERETAIN CLOCK}
+     * @param clockWarning null unless a node is waiting for {@code ERETAIN CLOCK}
      */
     static void writeList(
             List<RuleReport> reports,

@@ -29,8 +29,8 @@ import java.util.stream.IntStream;
 public final class RetainCommand implements ServerCommand {
     private static final String KINDS = "DAYS, EVENTS, FOREVER, ASKED or REMOVE";
 
-    /** Work that may wait, and returns the rest for the event loop. */
-    private interface Work {
+    /** Runs off the event loop and returns the continuation that writes the reply. */
+    private interface BlockingOperation {
         Runnable run(Retention retention) throws IOException, RetentionException;
     }
 
@@ -41,7 +41,7 @@ public final class RetainCommand implements ServerCommand {
 
     @Override
     public Request parse(Words words, Client client) {
-        Work work;
+        BlockingOperation work;
         try {
             work = words.atEnd() ? list(client) : change(words, client);
         } catch (IllegalArgumentException e) {
@@ -50,16 +50,16 @@ public final class RetainCommand implements ServerCommand {
         return new Request.Follow(List.of(), IntStream::empty, () -> begin(work, client));
     }
 
-    private static Work change(Words words, Client client) {
+    private static BlockingOperation change(Words words, Client client) {
         String pattern = words.takeText("pattern");
-        if (pattern.equalsIgnoreCase("CLOCK") && !isAtRule(words)) {
+        if (pattern.equalsIgnoreCase("CLOCK") && !isAtPolicy(words)) {
             return confirmTime(words, client);
         }
         Rule.requireValid(pattern);
         User limits = client.access().limits();
         PolicyPermissions.requireAppend(limits, pattern);
         boolean isForAll = words.takeKeyword("ALL");
-        Rule rule = words.takeKeyword("REMOVE") ? null : takeRule(pattern, words);
+        Rule rule = words.takeKeyword("REMOVE") ? null : takePolicy(pattern, words);
         boolean isDryRun = words.takeKeyword("DRYRUN");
         isForAll = isForAll || words.takeKeyword("ALL");
         isDryRun = isDryRun || words.takeKeyword("DRYRUN");
@@ -96,18 +96,18 @@ public final class RetainCommand implements ServerCommand {
         };
     }
 
-    /** Whether a rule follows: a stream may be called CLOCK. */
-    private static boolean isAtRule(Words words) {
+    /** Returns true if a policy follows, in which case CLOCK is the name of a stream. */
+    private static boolean isAtPolicy(Words words) {
         return words.isKeyword("ALL")
                 || words.isKeyword("REMOVE")
                 || Arrays.stream(Rule.Keep.values()).anyMatch(keep -> words.isKeyword(keep.name()));
     }
 
-    private static Work confirmTime(Words words, Client client) {
+    private static BlockingOperation confirmTime(Words words, Client client) {
         long millis = words.takeTime("CLOCK");
         boolean wasWrong = words.takeKeyword("CORRECTED");
         words.requireEnd();
-        // It resumes the DAYS policies of all streams.
+        // Confirming the time resumes the DAYS policies of all streams.
         PolicyPermissions.requireTrim(client.access().limits(), Rule.EVERYTHING);
         return retention -> {
             retention.confirmTime(millis, wasWrong);
@@ -115,7 +115,7 @@ public final class RetainCommand implements ServerCommand {
         };
     }
 
-    private static Rule takeRule(String pattern, Words words) {
+    private static Rule takePolicy(String pattern, Words words) {
         for (Rule.Keep keep : Rule.Keep.values()) {
             if (words.takeKeyword(keep.name())) {
                 return new Rule(
@@ -127,29 +127,29 @@ public final class RetainCommand implements ServerCommand {
         throw words.unexpected(KINDS);
     }
 
-    private static void begin(Work work, Client client) {
+    private static void begin(BlockingOperation work, Client client) {
         Retention retention = client.commands().retention();
         client.async()
                 .beginBlocking(() -> {
                     try {
                         return work.run(retention);
                     } catch (IOException e) {
-                        return refusal(ErrorReplies.of(ReadFailures.of(e)));
+                        return rejection(ErrorReplies.of(ReadFailures.of(e)));
                     } catch (RetentionException e) {
-                        return refusal(e.reply());
+                        return rejection(e.reply());
                     } catch (RefusedException e) {
-                        return refusal(e.text());
+                        return rejection(e.text());
                     }
                 });
     }
 
-    private static Runnable refusal(String text) {
+    private static Runnable rejection(String text) {
         return () -> {
             throw new RefusedException(text);
         };
     }
 
-    private static Work list(Client client) {
+    private static BlockingOperation list(Client client) {
         PolicyVisibility visibility = new PolicyVisibility(client.access().limits());
         Node node = client.node();
         return retention -> {

@@ -18,17 +18,19 @@ import java.io.IOException;
 
 /**
  * {@code ESCAN <stream_id> <start|-> <end|+> [PARTITION_KEY <uuid>] [COUNT <n>]}, or backwards
- * {@code ESCAN <stream_id> <start|+> <end|-> [REV] …}; see {@link Scan} for the other options.
+ * {@code ESCAN <stream_id> <start|+> <end|-> [REV] …}. {@link ScanArguments} parses the other
+ * options.
  */
 public final class ScanCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {
         StreamId streamId = words.takeStreamId("stream id");
-        ScanWords scan = new ScanWords(words, "version", /* ofStream= */ true);
+        ScanArguments scan = new ScanArguments(words, "version", /* ofStream= */ true);
         return new ScanStream(streamId, words.keyOf(streamId, scan.partitionKey()), scan.scan());
     }
 
-    record ScanStream(StreamId streamId, PartitionKey partitionKey, Scan scan) implements Read {
+    record ScanStream(StreamId streamId, PartitionKey partitionKey, ScanRequest scan)
+            implements Read {
         @Override
         public int partitionIn(Node node) {
             return node.partitioning().partitionOf(partitionKey);

@@ -10,7 +10,7 @@ import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
 
-/** {@code EPSEQ <partition_id|partition_key>}: the last sequence of a partition. */
+/** {@code EPSEQ <partition_id|partition_key>}: returns the last sequence of a partition. */
 public final class SequenceCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {

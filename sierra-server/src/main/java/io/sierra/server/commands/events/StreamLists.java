@@ -18,35 +18,35 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Lists the streams of all partitions, and counts them and their events. Those with the requests of
- * groups of workers are left out unless the prefix names them.
+ * Lists and counts the streams of all partitions. The {@code $pending-} streams of consumer groups
+ * are excluded unless the prefix selects them explicitly.
  */
 public final class StreamLists {
-    /** Most streams on a page, whatever is asked for. */
+    /** Maximum number of streams per page, regardless of the requested count. */
     public static final int MAX_LISTED = 10_000;
 
     private static final byte[] PENDING = PendingStreams.PREFIX.getBytes(StandardCharsets.UTF_8);
 
-    /** A name behind those with that prefix. */
-    private static final byte[] BEHIND_PENDING =
+    /** A name that sorts after all {@code $pending-} streams. */
+    private static final byte[] AFTER_PENDING =
             (PendingStreams.PREFIX + Character.toString(Character.MAX_CODE_POINT))
                     .getBytes(StandardCharsets.UTF_8);
 
     private StreamLists() {}
 
-    /** A page, empty only if there is no more; the next one begins after its last stream. */
+    /** Returns a page of streams, which is empty only if no more streams exist. */
     public static StreamPage page(StreamRange range, long count, ReadContext context)
             throws IOException {
         long[] ends = context.reader().watermarks(context.node().partitioning());
-        int most = (int) Math.min(count, MAX_LISTED);
-        StreamPage page = list(range, most, ends, context);
+        int limit = (int) Math.min(count, MAX_LISTED);
+        StreamPage page = list(range, limit, ends, context);
         while (page.streams().isEmpty() && page.hasMore()) {
             byte[] last = page.goesOnAfter().orElseThrow().utf8();
             boolean skips =
                     coversPending(range.prefix())
                             && PendingStreams.hasPrefix(last, last.length)
-                            && Arrays.compareUnsigned(last, BEHIND_PENDING) < 0;
-            page = list(range.after(skips ? BEHIND_PENDING : last), most, ends, context);
+                            && Arrays.compareUnsigned(last, AFTER_PENDING) < 0;
+            page = list(range.after(skips ? AFTER_PENDING : last), limit, ends, context);
         }
         return page;
     }
@@ -63,19 +63,19 @@ public final class StreamLists {
                 : page;
     }
 
-    /** Whether a prefix includes the streams of groups without naming them. */
+    /** Returns true if the prefix is a proper prefix of {@code $pending-}, such as "" or "$". */
     private static boolean coversPending(byte[] prefix) {
         return Arrays.mismatch(prefix, PENDING) == prefix.length && prefix.length < PENDING.length;
     }
 
-    /** Counts the streams with a prefix, and their events. */
+    /** Counts the streams whose id has a prefix, and their events. */
     public static EventCounts count(String prefix, EventGrouping by, ReadContext context)
             throws IOException {
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
         long[] ends = context.reader().watermarks(context.node().partitioning());
         boolean subtracts = coversPending(utf8) && hasPending(context.reader(), ends);
         if ((utf8.length > 0 || subtracts) && !LongRead.hasOwnThread()) {
-            throw new ElsewhereException(); // there may be many streams to look at
+            throw new ElsewhereException(); // may scan many streams, so use the slow read executor
         }
         try {
             return subtracts
@@ -92,7 +92,7 @@ public final class StreamLists {
                     .streams()
                     .isEmpty();
         } catch (ListIncompleteException _) {
-            return false; // the count of all streams may be known before their list
+            return false; // the total count can be available before the stream catalogue
         }
     }
 
@@ -100,10 +100,11 @@ public final class StreamLists {
             byte[] prefix, EventGrouping by, EventReader reader, long[] ends) throws IOException {
         EventTally tally = new EventTally();
         try {
-            // These first: they grow meanwhile, and the rest must not become negative.
+            // Count the $pending- streams first, so that concurrent appends to them cannot make the
+            // difference negative.
             tally.subtract(reader.countEvents(PENDING, by, ends));
         } catch (CountRefusedException _) {
-            // They are too many to be read for their names or days, and stay in the count.
+            // Too many $pending- events to group by name or day, so they remain in the count.
         }
         tally.add(reader.countEvents(prefix, by, ends));
         return tally.counts();

@@ -29,43 +29,42 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Request for an order to erase or to trim a stream. It looks up which events there are, and
- * appends the order for them.
+ * A request to append a tombstone that erases or trims events of a stream.
  *
- * @param id of the order; null if the store is to choose one
- * @param eventName of the order, by which a repetition is told from another use of its id
+ * @param id the tombstone's event id, or null to let the store generate one
+ * @param eventName the tombstone's event name, which distinguishes a retry from an id conflict
  */
 public record StreamOrder(
         StreamId streamId, PartitionKey key, @Nullable EventId id, String eventName) {
     static final String NO_RIGHT = "NOPERM No permissions to access a key";
 
-    /** Makes the order; null if there is nothing to do. May wait. */
+    /** Builds the tombstone, or returns null if no events are affected. May block. */
     public interface Maker {
         @Nullable EraseOrder make(EventReader reader, int partitionId, long watermark, String user)
                 throws IOException;
     }
 
-    /** An order that is stored. Its range is empty if it only ends the life of a stream. */
+    /** A committed tombstone. Its range is empty if it only ends the stream generation. */
     public record Stored(
             long firstVersion,
             long lastVersion,
             EventId id,
             int partitionId,
             long partitionSequence) {
-        /** Number of events that it concerns. */
+        /** Returns the number of events that the tombstone covers. */
         public long events() {
             return lastVersion - firstVersion + 1;
         }
     }
 
-    /** Takes the rest of a command: {@code [PARTITION_KEY <uuid>] [EVENT_ID <uuid>]}. */
+    /** Parses the trailing options {@code [PARTITION_KEY <uuid>] [EVENT_ID <uuid>]}. */
     static StreamOrder take(Words words, StreamId streamId, String eventName) {
-        PartitionKey named = null;
+        PartitionKey explicitKey = null;
         EventId id = null;
         while (!words.atEnd()) {
             if (words.takeKeyword("PARTITION_KEY")) {
-                Words.requireFirst(named == null, "partition key");
-                named = words.takeOptionalKey();
+                Words.requireFirst(explicitKey == null, "partition key");
+                explicitKey = words.takeOptionalKey();
             } else if (words.takeKeyword("EVENT_ID")) {
                 Words.requireFirst(id == null, "event id");
                 id = EventId.of(words.takeUuidAfter("EVENT_ID"));
@@ -73,29 +72,30 @@ public record StreamOrder(
                 throw words.unexpected("PARTITION_KEY, EVENT_ID or end of input");
             }
         }
-        return new StreamOrder(streamId, words.keyOf(streamId, named), id, eventName);
+        return new StreamOrder(streamId, words.keyOf(streamId, explicitKey), id, eventName);
     }
 
     /**
-     * The request of a client.
+     * Returns the request that appends the tombstone on behalf of a client.
      *
-     * @param reply gets null if there was nothing to do
+     * @param reply writes the reply; receives null if no events were affected
      */
     public Request request(
-            Client client, Maker maker, BiConsumer<@Nullable Stored, RespWriter> reply) {
-        // It begins behind the earlier appends of the connection, and finds the end by itself.
+            Client client, Maker factory, BiConsumer<@Nullable Stored, RespWriter> reply) {
+        // Follow waits for the connection's earlier appends. store() finds the latest position.
         return new Request.Follow(
-                List.of(streamId), IntStream::empty, () -> begin(client, maker, reply));
+                List.of(streamId), IntStream::empty, () -> begin(client, factory, reply));
     }
 
-    /** Refuses a user who may not append to a stream; null stands for one without limits. */
+    /** Rejects a user who may not append to the stream. A null user is unrestricted. */
     static void requireRight(@Nullable User limits, StreamId stream) {
         if (limits != null && !limits.mayAppendTo(stream)) {
             throw new RefusedException(NO_RIGHT);
         }
     }
 
-    private void begin(Client client, Maker maker, BiConsumer<@Nullable Stored, RespWriter> reply) {
+    private void begin(
+            Client client, Maker factory, BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
         if (StreamTrim.isReserved(streamId, key)) {
             throw Words.invalidArgument(
@@ -105,7 +105,7 @@ public record StreamOrder(
         client.async()
                 .beginBlocking(() -> {
                     try {
-                        Stored stored = store(client.node(), user, maker);
+                        Stored stored = store(client.node(), user, factory);
                         if (stored != null) {
                             client.node()
                                     .awaitVisibleOnAllNodes(
@@ -127,15 +127,15 @@ public record StreamOrder(
                 });
     }
 
-    /** Stores the order, whatever the user's rights; null if there is nothing to do. Blocks. */
-    public @Nullable Stored store(Node node, String user, Maker maker) throws IOException {
+    /** Appends the tombstone without checking permissions; null if none is needed. Blocks. */
+    public @Nullable Stored store(Node node, String user, Maker factory) throws IOException {
         int partitionId = node.partitioning().partitionOf(key);
         EventReader reader = node.reader();
         StreamTrim.Outcome outcome =
                 StreamTrim.append(
                         () -> {
-                            // The tombstone would miss acknowledged events that readers here do not
-                            // see yet.
+                            // Catch up first, or the tombstone could miss events that other nodes
+                            // acknowledged.
                             Failure unknownEnd = node.awaitLatestEnd(partitionId);
                             if (unknownEnd != null) {
                                 throw new RefusedException(unknownEnd);
@@ -143,7 +143,7 @@ public record StreamOrder(
                             boolean isRetry = id != null && find(id, reader) != null;
                             return isRetry
                                     ? null
-                                    : maker.make(
+                                    : factory.make(
                                             reader,
                                             partitionId,
                                             reader.watermark(partitionId),
@@ -168,7 +168,8 @@ public record StreamOrder(
                             partitionId,
                             appended.firstPartitionSequence());
             case AppendResult.Refused(Failure failure) -> {
-                // The client's first attempt was still in flight above, and has found other events.
+                // The client's first attempt was still in flight during the retry check above, and
+                // its tombstone covers different events.
                 Stored first =
                         failure instanceof Failure.EventIdConflict conflict
                                 ? find(conflict.id(), reader)
@@ -185,25 +186,25 @@ public record StreamOrder(
         return new StreamTrim(streamId, key, id);
     }
 
-    /** Finds the order that was stored with this id, for a client that repeats it. */
-    private @Nullable Stored find(EventId given, EventReader reader) throws IOException {
+    /** Returns the tombstone that an earlier attempt stored with this event id, or null. */
+    private @Nullable Stored find(EventId eventId, EventReader reader) throws IOException {
         @Nullable Stored[] found = new Stored[1];
-        boolean isThere =
+        boolean exists =
                 reader.get(
-                        given,
+                        eventId,
                         event -> {
-                            found[0] = read(given, event);
+                            found[0] = read(eventId, event);
                             return false;
                         });
-        if (isThere && found[0] == null) {
+        if (exists && found[0] == null) {
             throw new RefusedException(
-                    "IDCONFLICT event " + given + " already exists with other content");
+                    "IDCONFLICT event " + eventId + " already exists with other content");
         }
         return found[0];
     }
 
-    /** The event as an order of this kind about this stream; null if it is none. */
-    private @Nullable Stored read(EventId given, EventView event) {
+    /** Parses the event as a tombstone of this kind for this stream, or returns null. */
+    private @Nullable Stored read(EventId eventId, EventView event) {
         if (event.partitionKeyMostSignificantBits() != Erasure.keyOf(0).mostSignificantBits()
                 || !eventName.equals(new String(event.storedName(), StandardCharsets.UTF_8))) {
             return null;
@@ -222,7 +223,7 @@ public record StreamOrder(
                 : new Stored(
                         erasure.firstVersion(),
                         erasure.lastVersion(),
-                        given,
+                        eventId,
                         event.partitionId(),
                         event.partitionSequence());
     }

@@ -13,8 +13,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * {@code ESTREAMS [PREFIX <text>] [AFTER <stream_id>] [COUNT <n>] [WITH VERSION TIME EVENTS]}: the
- * streams in the order of their names.
+ * {@code ESTREAMS [PREFIX <text>] [AFTER <stream_id>] [COUNT <n>] [WITH VERSION TIME EVENTS]}:
+ * lists streams, sorted by id.
  */
 public final class StreamsCommand implements ServerCommand {
     private static final long DEFAULT_COUNT = 100;
@@ -60,14 +60,12 @@ public final class StreamsCommand implements ServerCommand {
     }
 
     /**
-     * A page of streams.
+     * Reads one page of the stream list. The {@code with…} flags add each stream's last version,
+     * last event time and event count.
      *
-     * @param prefix that the ids have; empty for any
-     * @param after the id before the first that is wanted; empty to begin with the first of all
-     * @param count after which a page ends, at least 1; streams of one id are not torn apart
-     * @param withVersion whether to tell each stream's last version
-     * @param withTime whether to tell the time of each stream's last event
-     * @param withEvents whether to tell how many events each stream has
+     * @param prefix the required id prefix, or empty
+     * @param after the exclusive lower bound of the ids, or empty
+     * @param count page size, at least 1; exceeded only to keep streams with equal ids together
      */
     record ListStreams(
             String prefix,

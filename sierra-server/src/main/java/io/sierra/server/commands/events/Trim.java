@@ -5,13 +5,13 @@ import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the order for the oldest events of a stream. The latest positions in it stay. */
+/** Builds the tombstone that trims a stream's oldest events. Keeps the latest checkpoint event. */
 public record Trim(StreamOrder order, End end) implements StreamOrder.Maker {
-    /** Finds the first version that stays. May wait. */
+    /** Finds the first version to keep. May block. */
     public interface End {
         long find(EventReader reader, StreamOrder order, long watermark) throws IOException;
 
-        /** The end before the newest events. */
+        /** Returns the bound that keeps the given number of newest events. */
         static End keeping(long events) {
             return (reader, order, watermark) ->
                     reader.streamVersion(order.streamId(), order.key(), watermark) + 1 - events;

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * {@code ETRIM <stream_id> KEEP <n> | BEFORE <version> | ALL [PARTITION_KEY <uuid>] [EVENT_ID
- * <uuid>]}: takes the oldest events out of a stream for good.
+ * <uuid>]}: permanently removes the oldest events of a stream.
  */
 public final class TrimCommand implements ServerCommand {
     private static final Logger LOG = LoggerFactory.getLogger(TrimCommand.class);
@@ -48,10 +48,7 @@ public final class TrimCommand implements ServerCommand {
         return order.request(client, maker, order::write);
     }
 
-    /**
-     * Warns about a version beyond the end of the stream, which is usually a timestamp given by
-     * mistake.
-     */
+    /** Returns the bound for BEFORE. Warns if it is past the end, which suggests a timestamp. */
     private static Trim.End before(long version) {
         return (reader, order, watermark) -> {
             long next = reader.streamVersion(order.streamId(), order.key(), watermark) + 1;
@@ -74,19 +71,19 @@ public final class TrimCommand implements ServerCommand {
         public @Nullable EraseOrder make(
                 EventReader reader, int partitionId, long watermark, String user)
                 throws IOException {
-            EraseOrder made;
+            EraseOrder tombstone;
             try {
-                made = order.trim().all(reader, partitionId, watermark, user);
+                tombstone = order.trim().all(reader, partitionId, watermark, user);
             } catch (IllegalArgumentException e) {
                 throw Words.invalidArgument(String.valueOf(e.getMessage()));
             }
-            if (made != null && account != null) {
-                Erasure parsed = Erasure.parse(partitionId, 0, 0, 0, made.event().payload());
+            if (tombstone != null && account != null) {
+                Erasure parsed = Erasure.parse(partitionId, 0, 0, 0, tombstone.event().payload());
                 for (Erasure ofStream : Objects.requireNonNull(parsed).byStream()) {
                     StreamOrder.requireRight(account.limits(), ofStream.streamId());
                 }
             }
-            return made;
+            return tombstone;
         }
     }
 }

@@ -15,13 +15,14 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.ReadAhead;
 import java.io.IOException;
 
-/** {@code ESVER <stream_id> [PARTITION_KEY <uuid>]}: the last version of a stream. */
+/** {@code ESVER <stream_id> [PARTITION_KEY <uuid>]}: returns the last version of a stream. */
 public final class VersionCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {
         StreamId streamId = words.takeStreamId("stream id");
-        PartitionKey named = words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
-        PartitionKey key = words.keyOf(streamId, named);
+        PartitionKey explicitKey =
+                words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
+        PartitionKey key = words.keyOf(streamId, explicitKey);
         words.requireEnd();
         return new StreamVersion(streamId, key);
     }
@@ -62,7 +63,7 @@ public final class VersionCommand implements ServerCommand {
         }
     }
 
-    /** Writes a version or sequence, which is -1 if there is none. */
+    /** Writes a version or sequence, or null if it is negative (absent). */
     static void writeLast(long last, RespWriter out) {
         if (last < 0) {
             out.nullValue();

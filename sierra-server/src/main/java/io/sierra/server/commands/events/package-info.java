@@ -1,4 +1,7 @@
-/** Commands that append, read and count events. */
+/**
+ * Commands that append, read, count, erase and trim events. Start with {@link AppendCommand} for a
+ * write and {@link ScanCommand} for a read.
+ */
 @NullMarked
 package io.sierra.server.commands.events;
 

@@ -6,7 +6,7 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 import java.util.UUID;
 
-/** {@code EACK <subscription_id> <cursor>}: everything up to the cursor is dealt with. */
+/** {@code EACK <subscription_id> <cursor>}: acknowledges all events up to the cursor. */
 public final class AcknowledgeCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {

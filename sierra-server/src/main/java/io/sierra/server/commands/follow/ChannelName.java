@@ -11,14 +11,14 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.PartitionSetText;
 import io.sierra.server.commands.StreamKeys;
-import io.sierra.server.commands.internal.TagKeys;
+import io.sierra.server.commands.internal.TagKeyParser;
 import io.sierra.server.text.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Meaning of a channel of {@code SUBSCRIBE}.
+ * A parsed {@code SUBSCRIBE} channel name.
  *
  * <pre>
  * sierra:stream:&lt;stream id&gt;            the events of a stream
@@ -26,43 +26,41 @@ import java.util.Map;
  * sierra:all                          all events
  * </pre>
  *
- * Each may be followed by {@code ?} and, with {@code &} between them, {@code from=<number|latest>}
+ * A name may be followed by {@code ?} and {@code &}-separated options: {@code from=<number|latest>}
  * (default {@code latest}), {@code window=<n>} (default 0: unlimited) and, for streams, {@code
  * pk=<uuid>}.
  */
 public sealed interface ChannelName {
-    /** Prefix of all these channels, and of nobody else's. */
+    /** The prefix of all channels that deliver events. */
     String PREFIX = "sierra:";
 
-    /** Prefix of channels of one stream. */
     String STREAM = "sierra:stream:";
 
-    /** Prefix of channels of partitions. */
     String PARTITION = "sierra:partition:";
 
-    /** The channel of all events. */
+    /** The channel that delivers all events. */
     String ALL = "sierra:all";
 
-    /** A channel of events. */
+    /** A channel that delivers events. */
     record Events(Subscribe command) implements ChannelName {}
 
     /**
-     * A channel of somebody else, which never gets a message. Libraries subscribe to channels of
-     * their own, and do not expect that to fail.
+     * An unrelated channel, which never receives a message. Libraries subscribe to their own
+     * channels and expect that to succeed.
      */
     record Silent() implements ChannelName {}
 
-    /** A name that begins as a channel of events does, but a part of it is wrong. */
+    /** An invalid name for an event channel. */
     record Refused(Failure failure) implements ChannelName {}
 
-    /** The meaning of a channel in a store with this rule. */
+    /** Parses a channel name. {@code keyRule} derives the partition keys of streams. */
     static ChannelName parse(byte[] channel, KeyRule keyRule) {
         String text = new String(channel, StandardCharsets.UTF_8);
         ChannelOptions options = ChannelOptions.of(text);
         String name = options.name();
         if (!name.startsWith(STREAM) && !name.startsWith(PARTITION) && !isAll(name)) {
-            String meant = ChannelHint.of(name);
-            return meant == null ? new Silent() : refused(options, meant);
+            String hint = ChannelNameSuggester.of(name);
+            return hint == null ? new Silent() : refused(options, hint);
         }
         String problem = options.problem();
         if (problem != null) {
@@ -80,9 +78,9 @@ public sealed interface ChannelName {
     }
 
     private static ChannelName stream(ChannelOptions options, KeyRule keyRule) {
-        String slip = options.slip();
-        if (slip != null) {
-            return refused(options, slip);
+        String typoHint = options.typoHint();
+        if (typoHint != null) {
+            return refused(options, typoHint);
         }
         byte[] id = options.name().substring(STREAM.length()).getBytes(StandardCharsets.UTF_8);
         String problem = StreamId.problemWith(id);
@@ -90,13 +88,14 @@ public sealed interface ChannelName {
             return refused(options, id.length == 0 ? "expected stream id" : problem);
         }
         StreamId streamId = StreamId.ofUtf8(id);
-        PartitionKey named = options.partitionKey();
-        Failure ofTag = options.isKeyOfTag() ? TagKeys.problemWith(keyRule) : null;
-        Failure failure = ofTag == null ? StreamKeys.problemWith(keyRule, streamId, named) : ofTag;
+        PartitionKey explicitKey = options.partitionKey();
+        Failure ofTag = options.isKeyOfTag() ? TagKeyParser.problemWith(keyRule) : null;
+        Failure failure =
+                ofTag == null ? StreamKeys.problemWith(keyRule, streamId, explicitKey) : ofTag;
         if (failure != null) {
             return refused(options, failure);
         }
-        PartitionKey key = StreamKeys.keyOf(keyRule, streamId, named);
+        PartitionKey key = StreamKeys.keyOf(keyRule, streamId, explicitKey);
         return new Events(
                 new SubscribeStreams(
                         List.of(new StreamStart(streamId, key, options.from())),
@@ -117,7 +116,7 @@ public sealed interface ChannelName {
                 : new Events(subscribe(partitions.set(), options));
     }
 
-    /** Whether all events are meant; {@code ?} cannot belong to that name, so options follow it. */
+    /** Returns true for the channel of all events, with or without a suffix after {@code ?}. */
     private static boolean isAll(String name) {
         return name.equals(ALL) || name.startsWith(ALL + '?');
     }
@@ -134,12 +133,12 @@ public sealed interface ChannelName {
     }
 
     private static ChannelName refused(ChannelOptions options, Failure failure) {
-        return failure instanceof Failure.InvalidArgument(var why)
-                ? refused(options, why)
+        return failure instanceof Failure.InvalidArgument(var reason)
+                ? refused(options, reason)
                 : new Refused(failure);
     }
 
-    private static ChannelName refused(ChannelOptions options, String why) {
-        return new Refused(options.refuse(why));
+    private static ChannelName refused(ChannelOptions options, String reason) {
+        return new Refused(options.refuse(reason));
     }
 }

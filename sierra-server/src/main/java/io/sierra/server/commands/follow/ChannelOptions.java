@@ -4,7 +4,7 @@ import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.internal.TagKeys;
+import io.sierra.server.commands.internal.TagKeyParser;
 import io.sierra.server.text.DidYouMean;
 import io.sierra.server.text.TimeText;
 import io.sierra.server.text.UnsignedNumber;
@@ -17,16 +17,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Options after a channel's name: {@code ?} and, with {@code &} between them, {@code
- * from=<number|time|latest>}, {@code window=<number>} and {@code pk=<uuid>}, each at most once. A
- * {@code ?} that is followed by anything else belongs to the name, unless that looks like a
- * misspelt option.
+ * Parses the options after a channel name: {@code ?}, then {@code from=<number|time|latest>},
+ * {@code window=<number>} and {@code pk=<uuid>}, separated by {@code &}, each at most once. Any
+ * other text after {@code ?} is part of the name, unless it looks like a misspelt option.
  */
 final class ChannelOptions {
-    /** Window of a channel that names none: only the client's socket limits it. */
+    /** The default window, with which only socket back-pressure limits delivery. */
     static final long UNLIMITED = Long.MAX_VALUE;
 
-    /** Options of every channel: an event is one text. */
+    /** The subscription options of every channel: each event is one JSON string. */
     static final SubscriptionOptions JSON =
             new SubscriptionOptions(
                     /* caughtUp= */ false,
@@ -49,20 +48,20 @@ final class ChannelOptions {
     private @Nullable PartitionKey partitionKey;
     private boolean isKeyOfTag;
     private @Nullable String problem;
-    private @Nullable String slip;
+    private @Nullable String typoHint;
 
     private ChannelOptions(String channel, int nameLength) {
         this.channel = channel;
         this.name = channel.substring(0, nameLength);
     }
 
-    /** Splits a channel, or a pattern of channels, into its name and options. */
+    /** Splits a channel or pattern into its name and options. */
     static ChannelOptions of(String channel) {
         int mark = channel.lastIndexOf('?');
         String[] parts = mark < 0 ? new String[] {} : channel.substring(mark + 1).split("&", -1);
         if (!Stream.of(parts).allMatch(ChannelOptions::isOption)) {
             ChannelOptions none = new ChannelOptions(channel, channel.length());
-            none.slip = slipIn(parts);
+            none.typoHint = findTypo(parts);
             return none;
         }
         ChannelOptions options = new ChannelOptions(channel, mark < 0 ? channel.length() : mark);
@@ -72,61 +71,58 @@ final class ChannelOptions {
         return options;
     }
 
-    /** The channel without the options. */
     String name() {
         return name;
     }
 
-    /** Problem with the options; null if there is none. */
+    /** Returns the error in the options, or null if they are valid. */
     @Nullable String problem() {
         return problem;
     }
 
-    /** Hint at a misspelt option, which hid all options; null if there seems to be none. */
-    @Nullable String slip() {
-        return slip;
+    /** Returns a hint if a misspelt option made the options part of the name, or else null. */
+    @Nullable String typoHint() {
+        return typoHint;
     }
 
-    /** The start; by default the next event. */
+    /** Returns the start position, which defaults to LATEST. */
     Start from() {
         Start given = from;
         return given == null ? new Start.Latest() : given;
     }
 
-    /** The window, at least 1. */
+    /** Returns the window, which is at least 1. */
     long window() {
         Long given = window;
         return given == null || given == 0 ? UNLIMITED : given;
     }
 
-    /** The partition key; null if none is given. */
     @Nullable PartitionKey partitionKey() {
         return partitionKey;
     }
 
-    /** Whether the partition key is given as a tag. */
     boolean isKeyOfTag() {
         return isKeyOfTag;
     }
 
-    /** A refusal that names the channel. */
-    Failure refuse(String why) {
+    /** Returns an error that quotes the channel name. */
+    Failure refuse(String reason) {
         String shown = channel.length() > MAX_SHOWN ? channel.substring(0, MAX_SHOWN) : channel;
-        return new Failure.InvalidArgument("channel '" + shown + "': " + why);
+        return new Failure.InvalidArgument("channel '" + shown + "': " + reason);
     }
 
     private static boolean isOption(String part) {
         return ALL.stream().anyMatch(part::startsWith);
     }
 
-    private static @Nullable String slipIn(String[] parts) {
+    private static @Nullable String findTypo(String[] parts) {
         for (String part : parts) {
             for (String option : ALL) {
-                if (isSlip(part, option)) {
+                if (isTypoOf(part, option)) {
                     return "did you mean "
                             + option
                             + " instead of '"
-                            + cut(part)
+                            + truncate(part)
                             + "'? If this text is part of the stream id, append ?from=latest";
                 }
             }
@@ -134,13 +130,15 @@ final class ChannelOptions {
         return null;
     }
 
-    /** Whether an option is misspelt. Too many real words are one slip away from the short one. */
-    private static boolean isSlip(String part, String option) {
+    /**
+     * Returns true if the part misspells the option. Excludes pk, which many real words resemble.
+     */
+    private static boolean isTypoOf(String part, String option) {
         String word = part.substring(0, part.indexOf('=') + 1).toLowerCase(Locale.ROOT);
-        boolean isMeant =
+        boolean isSimilar =
                 word.equals(option) || (!option.equals(KEY) && DidYouMean.isOneSlip(word, option));
         String value = part.substring(part.indexOf('=') + 1);
-        return isMeant && !isOption(part) && of("?" + option + value).problem() == null;
+        return isSimilar && !isOption(part) && of("?" + option + value).problem() == null;
     }
 
     private void take(String part) {
@@ -177,31 +175,31 @@ final class ChannelOptions {
                 if (isNumber) {
                     window = UnsignedNumber.parseCut(bytes);
                 } else {
-                    problem = "expected number after window=, but got '" + cut(value) + "'";
+                    problem = "expected number after window=, but got '" + truncate(value) + "'";
                 }
             }
             default -> {
                 UUID uuid = UuidParser.parse(bytes);
-                partitionKey = uuid == null ? TagKeys.parse(bytes) : PartitionKey.of(uuid);
+                partitionKey = uuid == null ? TagKeyParser.parse(bytes) : PartitionKey.of(uuid);
                 isKeyOfTag = uuid == null && partitionKey != null;
                 if (partitionKey == null) {
-                    problem = "expected partition key after pk=, but got '" + cut(value) + "'";
+                    problem = "expected partition key after pk=, but got '" + truncate(value) + "'";
                 }
             }
         }
     }
 
-    /** The start at a time; null, with a {@link #problem}, if the text is no time. */
+    /** Parses a start time. Sets {@link #problem} and returns null if the text is not a time. */
     private @Nullable Start startAt(String time) {
         try {
             return new Start.AtTime(TimeText.millisOf(time));
         } catch (IllegalArgumentException _) {
-            problem = "expected number or latest after from=, but got '" + cut(time) + "'";
+            problem = "expected number or latest after from=, but got '" + truncate(time) + "'";
             return null;
         }
     }
 
-    private static String cut(String value) {
+    private static String truncate(String value) {
         return value.length() > MAX_SHOWN ? value.substring(0, MAX_SHOWN) : value;
     }
 }

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Meaning of a pattern of {@code PSUBSCRIBE}.
+ * A parsed {@code PSUBSCRIBE} pattern.
  *
  * <pre>
  * sierra:stream:&lt;glob&gt;       the events of streams whose id matches
@@ -21,21 +21,20 @@ import java.util.Optional;
  * &lt;glob&gt;                     all events, if it matches sierra:all
  * </pre>
  *
- * Each may be followed by {@code from} and {@code window} as a {@link ChannelName} may; {@code
- * from} counts in every partition by itself.
+ * A pattern may have the {@code from} and {@code window} options of a {@link ChannelName}. {@code
+ * from} applies to each partition separately.
  */
 public sealed interface ChannelPattern {
     /**
-     * Events by stream id.
+     * Selects the streams whose id matches a glob.
      *
-     * @param ids pattern that the stream id must match, whichever the partition
-     * @param command covers all partitions
+     * @param command a subscription to all partitions, which {@code ids} then filters
      */
     record Streams(GlobPattern ids, SubscribePartitions command) implements ChannelPattern {}
 
-    /** Partitions whose id in decimal digits matches; their number is not known here. */
+    /** Selects the partitions whose decimal id matches a glob. */
     record Partitions(GlobPattern ids, Start from, long window) implements ChannelPattern {
-        /** The command for a server of {@code partitionCount} partitions; empty if none matches. */
+        /** Returns the subscription to the matching partitions, or empty if none matches. */
         public Optional<SubscribePartitions> command(int partitionCount) {
             List<PartitionSelector> matching = new ArrayList<>();
             for (int id = 0; id < partitionCount; id++) {
@@ -49,39 +48,38 @@ public sealed interface ChannelPattern {
         }
     }
 
-    /** All events. */
+    /** Selects all events. */
     record Everything(SubscribePartitions command) implements ChannelPattern {}
 
-    /** A pattern of channels of somebody else, which never get a message. */
+    /** A pattern for unrelated channels, which never receives a message. */
     record Silent() implements ChannelPattern {}
 
-    /** A pattern that begins as those of events do, but a part of it is wrong. */
+    /** An invalid pattern for event channels. */
     record Refused(Failure failure) implements ChannelPattern {}
 
-    /** The meaning of a pattern. */
     static ChannelPattern parse(byte[] pattern) {
         ChannelOptions options = ChannelOptions.of(new String(pattern, StandardCharsets.UTF_8));
         String name = options.name();
-        if (!isOfEvents(name)) {
-            boolean isOurs = name.startsWith(ChannelName.PREFIX) && options.slip() != null;
-            String meant = isOurs ? options.slip() : ChannelHint.of(name);
-            return meant == null ? new Silent() : refused(options, meant);
+        if (!selectsEvents(name)) {
+            boolean hasTypo = name.startsWith(ChannelName.PREFIX) && options.typoHint() != null;
+            String hint = hasTypo ? options.typoHint() : ChannelNameSuggester.of(name);
+            return hint == null ? new Silent() : refused(options, hint);
         }
-        String problem = options.slip() == null ? options.problem() : options.slip();
+        String problem = options.typoHint() == null ? options.problem() : options.typoHint();
         if (problem == null && options.partitionKey() != null) {
             problem = "pk= is not allowed in a pattern";
         }
         return problem == null ? events(options) : refused(options, problem);
     }
 
-    private static boolean isOfEvents(String name) {
+    private static boolean selectsEvents(String name) {
         return name.startsWith(ChannelName.STREAM)
                 || name.startsWith(ChannelName.PARTITION)
                 || GlobPattern.of(name).matches(ChannelName.ALL);
     }
 
-    private static ChannelPattern refused(ChannelOptions options, String why) {
-        return new Refused(options.refuse(why));
+    private static ChannelPattern refused(ChannelOptions options, String reason) {
+        return new Refused(options.refuse(reason));
     }
 
     private static ChannelPattern events(ChannelOptions options) {

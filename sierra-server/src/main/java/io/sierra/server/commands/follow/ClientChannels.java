@@ -2,7 +2,7 @@ package io.sierra.server.commands.follow;
 
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
-import io.sierra.server.commands.follow.PubSubNames.Listening;
+import io.sierra.server.commands.follow.SubscribedChannelSet.ChannelSubscription;
 import io.sierra.server.commands.internal.ClientState;
 import io.sierra.server.connection.ClientAccess;
 import io.sierra.server.connection.RefusedException;
@@ -20,26 +20,25 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Channels and patterns of channels that a client listens to. Each name in a command about them is
- * confirmed by a frame {@code >3 command name count}, in RESP2 an array, that counts the channels
- * and patterns of the client.
+ * The pub/sub channels and patterns that a client is subscribed to. Each name in a command is
+ * confirmed with a push {@code [command, name, count]} (an array in RESP2), where the count is the
+ * client's total of channels and patterns.
  *
- * <p>Names are compared by their bytes, options included. Most stand for a subscription to events;
- * the others never get a message, but are listed and counted all the same. A name stays listed when
- * its subscription ends, by EUNSUB or by force, since the client's library still counts it. It gets
- * no message then until it is subscribed once more, which begins anew.
+ * <p>Names are compared byte for byte, including options. A name that is not an event channel never
+ * receives a message, but is still listed and counted. A name also stays listed after EUNSUB or an
+ * error ends its subscription, because the client library still counts it. Subscribing to the name
+ * again starts a new subscription.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientChannels implements ClientState {
     private final Client client;
-    private final PubSubNames channels;
-    private final PubSubNames patterns;
+    private final SubscribedChannelSet channels;
+    private final SubscribedChannelSet patterns;
 
-    /** Begins without channels. */
     public ClientChannels(Client client) {
         this.client = client;
-        this.channels = new PubSubNames(client.frontEnd().metrics().channels());
-        this.patterns = new PubSubNames(client.frontEnd().metrics().patterns());
+        this.channels = new SubscribedChannelSet(client.frontEnd().metrics().channels());
+        this.patterns = new SubscribedChannelSet(client.frontEnd().metrics().patterns());
     }
 
     /** Returns the channels of a client. */
@@ -59,7 +58,7 @@ public final class ClientChannels implements ClientState {
         }
     }
 
-    /** Number of channels and patterns of this client. */
+    /** Returns the number of subscribed channels and patterns. */
     public int count() {
         return channels.count() + patterns.count();
     }
@@ -69,22 +68,19 @@ public final class ClientChannels implements ClientState {
         return channels.heldBytes() + patterns.heldBytes();
     }
 
-    /**
-     * Whether only a few commands are allowed, so that their replies can be told from messages: in
-     * RESP2 both are arrays.
-     */
+    /** Returns true in RESP2 subscriber mode, where replies would look like messages. */
     @Override
     public boolean isRestricted() {
         return count() > 0 && client.session().version() == RespVersion.RESP2;
     }
 
     void subscribe(Arguments request) {
-        requireRight(/* arePatterns= */ false, request);
+        requirePermission(/* arePatterns= */ false, request);
         subscribe(request, channels, name -> PubSubTarget.ofChannel(name, client.node().keyRule()));
     }
 
     void subscribeByPattern(Arguments request) {
-        requireRight(/* arePatterns= */ true, request);
+        requirePermission(/* arePatterns= */ true, request);
         int partitionCount = client.node().partitioning().partitionCount();
         subscribe(request, patterns, name -> PubSubTarget.ofPattern(name, partitionCount));
     }
@@ -97,49 +93,51 @@ public final class ClientChannels implements ClientState {
         unsubscribe(request, patterns);
     }
 
-    private void requireRight(boolean arePatterns, Arguments request) {
+    private void requirePermission(boolean arePatterns, Arguments request) {
         if (!client.access().mayHear(arePatterns, request)) {
             throw new RefusedException(ClientAccess.NO_CHANNEL);
         }
     }
 
-    /** Forgets all names; their subscriptions have been ended. */
+    /** Removes all names. The caller must already have ended their subscriptions. */
     public void clear() {
         channels.all().forEach(channels::remove);
         patterns.all().forEach(patterns::remove);
         publishCounts();
     }
 
-    /** Subscribes to all of the names or, if one of them is refused, to none. */
+    /** Subscribes to all names in the request, or to none if any name is rejected. */
     private void subscribe(
-            Arguments request, PubSubNames names, Function<byte[], PubSubTarget> targets) {
-        Map<ByteBuffer, Listening> opened = new LinkedHashMap<>();
+            Arguments request, SubscribedChannelSet names, Function<byte[], PubSubTarget> targets) {
+        Map<ByteBuffer, ChannelSubscription> opened = new LinkedHashMap<>();
         for (int i = 1; i < request.count(); i++) {
             ByteBuffer name = ByteBuffer.wrap(request.bytes(i));
-            if (!names.isHeard(name) && !opened.containsKey(name)) {
+            if (!names.isActive(name) && !opened.containsKey(name)) {
                 Failure problem = open(name, targets.apply(request.bytes(i)), opened);
                 if (problem != null) {
-                    opened.values().forEach(listening -> endSubscription(listening.subscription()));
+                    opened.values().forEach(entry -> endSubscription(entry.subscription()));
                     throw new RefusedException(problem);
                 }
             }
         }
         confirm(request, names, opened);
-        for (Listening listening : opened.values()) {
-            ClientSubscription subscription = listening.subscription();
+        for (ChannelSubscription entry : opened.values()) {
+            ClientSubscription subscription = entry.subscription();
             if (subscription != null) {
                 subscription.feed().start();
             }
         }
     }
 
-    /** Adds a name to {@code opened}; returns why it cannot be listened to, or null. */
+    /**
+     * Subscribes to a name and adds it to {@code opened}. Returns a failure, or null on success.
+     */
     private @Nullable Failure open(
-            ByteBuffer name, PubSubTarget target, Map<ByteBuffer, Listening> opened) {
+            ByteBuffer name, PubSubTarget target, Map<ByteBuffer, ChannelSubscription> opened) {
         return switch (target) {
             case PubSubTarget.Refused(var failure) -> failure;
             case PubSubTarget.Silence() -> {
-                opened.put(name, new Listening(/* subscription= */ null));
+                opened.put(name, new ChannelSubscription(/* subscription= */ null));
                 yield null;
             }
             case PubSubTarget.Events(var command, var filter, var format) -> {
@@ -147,33 +145,36 @@ public final class ClientChannels implements ClientState {
                 if (problem == null) {
                     ClientSubscription subscription =
                             ClientSubscriptions.of(client).open(command, filter, format);
-                    opened.put(name, new Listening(subscription));
+                    opened.put(name, new ChannelSubscription(subscription));
                 }
                 yield problem;
             }
         };
     }
 
-    private void confirm(Arguments request, PubSubNames names, Map<ByteBuffer, Listening> opened) {
+    private void confirm(
+            Arguments request,
+            SubscribedChannelSet names,
+            Map<ByteBuffer, ChannelSubscription> opened) {
         for (int i = 1; i < request.count(); i++) {
             ByteBuffer name = ByteBuffer.wrap(request.bytes(i));
-            Listening listening = opened.get(name);
-            if (listening != null) {
-                names.put(name, listening);
+            ChannelSubscription entry = opened.get(name);
+            if (entry != null) {
+                names.put(name, entry);
             }
             confirm(request, name);
         }
         publishCounts();
     }
 
-    /** Ends the named ones, or all; no message follows the confirmation of a name. */
-    private void unsubscribe(Arguments request, PubSubNames names) {
-        List<ByteBuffer> leaving = request.count() == 1 ? names.all() : namesIn(request);
-        for (ByteBuffer name : leaving) {
+    /** Unsubscribes from the given names, or from all. No message follows a name's confirmation. */
+    private void unsubscribe(Arguments request, SubscribedChannelSet names) {
+        List<ByteBuffer> removed = request.count() == 1 ? names.all() : namesIn(request);
+        for (ByteBuffer name : removed) {
             endSubscription(names.remove(name));
             confirm(request, name);
         }
-        if (leaving.isEmpty()) {
+        if (removed.isEmpty()) {
             confirm(request, /* name= */ null);
         }
         publishCounts();

@@ -26,12 +26,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read of a client that waits for events, by EREAD, EPREAD or XREAD. There is at most one: as
- * in Redis, nothing further of the client is carried out before it is answered.
+ * A client's blocking read (EREAD, EPREAD or XREAD). A client has at most one, because, as in
+ * Redis, its further commands wait until the read is answered.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientPoll implements ClientState {
-    /** Wait of a poll that needs no timer: it does not wait at all, or without end. */
+    /**
+     * The timeout of a poll that needs no timer, because it never blocks or blocks indefinitely.
+     */
     private static final long NO_DEADLINE = Poll.NO_WAIT;
 
     private static final EventFilter NOT_ERASED = event -> !event.isErased();
@@ -41,10 +43,9 @@ public final class ClientPoll implements ClientState {
     private @Nullable PendingPoll pending;
     private @Nullable LongPoll poll;
 
-    /** Ends the wait; null if there is no timer. */
+    /** The timer that ends the wait, or null. */
     private @Nullable ScheduledFuture<?> deadline;
 
-    /** Begins without a poll. */
     public ClientPoll(Client client) {
         this.client = client;
         this.maxBlockMillis = client.frontEnd().options().maxBlockMillis();
@@ -71,11 +72,10 @@ public final class ClientPoll implements ClientState {
     }
 
     /**
-     * The request of a poll.
+     * Returns the request for EREAD or EPREAD. With a filter or search text, the reply includes the
+     * positions at which to continue.
      *
-     * @param filter for the events that are wanted; unless it is {@link EventFilter#ALL}, the reply
-     *     tells where to go on
-     * @param text that they have to contain, with the same effect; empty: none
+     * @param text the text that events must contain, or empty
      */
     static Request.Follow request(Poll command, EventFilter filter, String text, Client client) {
         List<StreamId> streams =
@@ -89,10 +89,10 @@ public final class ClientPoll implements ClientState {
     }
 
     /**
-     * The request of a poll for entries as Redis has them: erased events are left out, and it waits
-     * as long as it is told to.
+     * Returns the request for XREAD, which skips erased events and has no upper limit on its
+     * timeout.
      *
-     * @param starts searches in place of the starts of the command, by the index of the stream
+     * @param starts searches that override the command's start positions, by stream index
      */
     public static Request.Follow ofEntries(
             ReadStreams command, Map<Integer, StartSearch> starts, Client client) {
@@ -103,30 +103,30 @@ public final class ClientPoll implements ClientState {
     }
 
     private void begin(Poll command, EventFilter filter, String text) {
-        Poll seen = allowed(command);
-        boolean tellsNext = filter != EventFilter.ALL || !text.isEmpty();
-        boolean mayMeetHidden =
+        Poll seen = authorize(command);
+        boolean includesNext = filter != EventFilter.ALL || !text.isEmpty();
+        boolean mayReadHiddenStreams =
                 client.access().limits() != null && command instanceof ReadPartitions;
-        PollSearch search = new PollSearch(text, /* isAfterFilter= */ mayMeetHidden);
-        PendingPoll reply = newReply(command, tellsNext, /* showsEntries= */ false);
+        PollSearch search = new PollSearch(text, /* isAfterFilter= */ mayReadHiddenStreams);
+        PendingPoll reply = newReply(command, includesNext, /* asEntries= */ false);
         LongPoll opened =
                 client.node()
                         .subscriptions()
-                        .open(seen, client.access().seen(filter), search, tellsNext, reply);
+                        .open(seen, client.access().seen(filter), search, includesNext, reply);
         long millis = command.blockMillis();
         start(opened, reply, millis == 0 ? maxBlockMillis : Math.min(millis, maxBlockMillis));
     }
 
     private void beginEntries(ReadStreams command, Map<Integer, StartSearch> starts) {
-        ReadStreams seen = (ReadStreams) allowed(command);
-        PendingPoll reply = newReply(command, /* tellsNext= */ false, /* showsEntries= */ true);
+        ReadStreams seen = (ReadStreams) authorize(command);
+        PendingPoll reply = newReply(command, /* includesNext= */ false, /* asEntries= */ true);
         EventFilter filter = client.access().seen(NOT_ERASED);
         LongPoll opened = client.node().subscriptions().open(seen, starts, filter, reply);
         start(opened, reply, command.blockMillis() == 0 ? NO_DEADLINE : command.blockMillis());
     }
 
-    /** The poll to carry out for this client, unless it is refused. */
-    private Poll allowed(Poll command) {
+    /** Applies the client's permissions to the poll and validates the result. */
+    private Poll authorize(Poll command) {
         Poll seen = client.access().seen(command);
         Failure problem = problemWith(seen);
         if (problem != null) {
@@ -135,14 +135,14 @@ public final class ClientPoll implements ClientState {
         return seen;
     }
 
-    private PendingPoll newReply(Poll command, boolean tellsNext, boolean showsEntries) {
+    private PendingPoll newReply(Poll command, boolean includesNext, boolean asEntries) {
         return new PendingPoll(
                 client.connection(),
                 client.frontEnd(),
                 Objects.requireNonNull(client.current()),
                 command,
-                tellsNext,
-                showsEntries,
+                includesNext,
+                asEntries,
                 this::onDone);
     }
 
@@ -162,7 +162,7 @@ public final class ClientPoll implements ClientState {
         }
     }
 
-    /** Whether a poll is under way. */
+    /** Returns true if a poll is in flight. */
     public boolean isPending() {
         return pending != null;
     }
@@ -173,7 +173,6 @@ public final class ClientPoll implements ClientState {
         return current == null ? 0 : current.heldBytes();
     }
 
-    /** Forgets the poll, which has been answered. */
     private void onDone() {
         ScheduledFuture<?> timer = deadline;
         if (timer != null) {
@@ -184,7 +183,6 @@ public final class ClientPoll implements ClientState {
         poll = null;
     }
 
-    /** Answers the poll with what there is, since the client may have gone. */
     @Override
     public void endWait() {
         LongPoll current = poll;
@@ -194,14 +192,14 @@ public final class ClientPoll implements ClientState {
     }
 
     /**
-     * Ends the poll that is under way.
+     * Cancels the in-flight poll, if any.
      *
-     * @param reason for the client; null if nobody is left to be told
+     * @param reason the error to send, or null if the client has disconnected
      */
     public void cancel(@Nullable Failure reason) {
         LongPoll current = poll;
         if (current == null || !current.cancel()) {
-            // Nothing is under way, or its answer comes any moment.
+            // No poll is in flight, or its reply is already on the way.
             return;
         }
         if (reason == null) {

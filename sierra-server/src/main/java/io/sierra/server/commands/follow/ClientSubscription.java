@@ -27,9 +27,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscription of a connection. Encodes events from the log in pieces and hands each piece to the
- * event loop. The methods of {@link Subscriber} are called by a thread of the subscriptions, one at
- * a time.
+ * Delivers one subscription to a connection: encodes events into chunks and passes each chunk to
+ * the event loop. The {@link Subscriber} methods are called by one subscription thread at a time.
  */
 public final class ClientSubscription implements Subscriber {
     private static final int FIRST_CAPACITY = 1 << 10;
@@ -41,36 +40,35 @@ public final class ClientSubscription implements Subscriber {
     private final RespVersion version;
     private final ByteBufAllocator allocator;
 
-    private final Runnable onRoom = this::onRoom;
+    private final Runnable onCapacity = this::onCapacity;
 
-    /** Whether it is queued for room. */
-    private final AtomicBoolean awaitsRoom = new AtomicBoolean();
+    /** True while this subscription is registered with the flow control for a wake-up. */
+    private final AtomicBoolean awaitsCapacity = new AtomicBoolean();
 
-    /** Whether nothing more of it is to be sent. */
-    @Published private volatile boolean silenced;
+    /** True once cancelled. Chunks that are still queued are then discarded. */
+    @Published private volatile boolean cancelled;
 
-    /** Number of events handed to the event loop. */
     private final AtomicLong sentEvents = new AtomicLong();
 
     private @Nullable Feed feed;
-    private @Nullable Frames piece;
+    private @Nullable Frames chunk;
     private @Nullable RespWriter writer;
 
-    /** Length of the whole pushes in {@link #piece}. */
+    /** The length of the complete pushes in the current chunk. */
     private int completeBytes;
 
-    /** Number of events in {@link #piece}. */
+    /** The number of events in the current chunk. */
     private int events;
 
     private int nextCapacity = FIRST_CAPACITY;
 
-    /** Whether it has failed, so that the current piece is the last. */
-    private boolean last;
+    /** True after a failure, which makes the current chunk the last. */
+    private boolean isLastChunk;
 
     /**
-     * A subscription in the protocol that the connection speaks now.
+     * Creates a subscription that uses the connection's current protocol version.
      *
-     * @param owner forgets it when it has ended; called on the connection's event loop
+     * @param owner unregisters the subscription after it has ended; called on the event loop
      */
     ClientSubscription(
             ClientConnection connection, PushFormat format, Consumer<ClientSubscription> owner) {
@@ -91,12 +89,11 @@ public final class ClientSubscription implements Subscriber {
         return feed().id();
     }
 
-    /** Removes it from its client's subscriptions after its end. The connection's event loop. */
+    /** Unregisters this subscription from its client. Must run on the connection's event loop. */
     void forget() {
         owner.accept(this);
     }
 
-    /** Connection that gets the events. */
     public ClientConnection connection() {
         return connection;
     }
@@ -105,40 +102,40 @@ public final class ClientSubscription implements Subscriber {
         return Objects.requireNonNull(feed);
     }
 
-    /** Group that it belongs to; null if there is none. */
+    /** Returns the name of the subscription's consumer group, or null. */
     @Nullable String groupName() {
         return feed instanceof GroupFeed member ? member.groupName() : null;
     }
 
-    /** Ends it; pieces on their way to the event loop are not sent. Any thread. */
+    /** Ends the subscription and discards its queued chunks. May be called from any thread. */
     void cancel() {
-        silenced = true;
+        cancelled = true;
         feed().end();
     }
 
-    /** Number of events that the client was sent, or will be in a moment. Any thread. */
+    /** Returns the number of events passed to the event loop for sending. Thread-safe. */
     public long sentEvents() {
         return sentEvents.get();
     }
 
-    /** The progress, with streams as the client has named them. May wait for other nodes. */
+    /** Returns the progress, using the client's stream names. May block on other nodes. */
     Progress progress() throws IOException {
         Progress progress = feed().progress();
         return format instanceof RenamedStreams names ? names.renamed(progress) : progress;
     }
 
-    boolean isSilenced() {
-        return silenced;
+    boolean isCancelled() {
+        return cancelled;
     }
 
-    /** Writes that it has ended. The event loop. */
+    /** Writes the error push that ends the subscription. */
     void writeError(String text, RespWriter out) {
         format.error(id(), text, out);
     }
 
-    /** Resumes, since there may be room again. The event loop. */
-    private void onRoom() {
-        awaitsRoom.set(false);
+    /** Called on the event loop when the flow control may have capacity again. */
+    private void onCapacity() {
+        awaitsCapacity.set(false);
         feed().resume();
     }
 
@@ -148,38 +145,38 @@ public final class ClientSubscription implements Subscriber {
         if (pushFlow.hasRoom()) {
             return true;
         }
-        if (awaitsRoom.compareAndSet(false, true)) {
-            pushFlow.await(onRoom);
+        if (awaitsCapacity.compareAndSet(false, true)) {
+            pushFlow.await(onCapacity);
         }
         return pushFlow.hasRoom();
     }
 
-    /** Sends nothing of an event that cannot be read or encoded: half a push ends the rest. */
+    /** Encodes an event. If that fails, {@link #onError} removes the partial push. */
     @Override
     public boolean onEvent(long cursor, EventView event) {
         format.event(id(), cursor, event, writer());
         events++;
-        int lengthBytes = noteComplete();
+        int lengthBytes = markComplete();
         return lengthBytes < pushFlow.pieceBytes()
-                && !Objects.requireNonNull(piece).hasLongValues();
+                && !Objects.requireNonNull(chunk).hasLongValues();
     }
 
     @Override
     public void onCaughtUp(Positions positions) {
         format.caughtUp(id(), positions, writer());
-        noteComplete();
+        markComplete();
     }
 
     @Override
     public void onHeartbeat(Positions positions) {
         format.heartbeat(id(), positions, writer());
-        noteComplete();
+        markComplete();
     }
 
-    /** Tells the client which partitions of its group it has from now on. */
+    /** Notifies the client of its new partition assignment. */
     void onAssigned(Positions positions) {
         format.assigned(id(), positions, writer());
-        noteComplete();
+        markComplete();
     }
 
     @Override
@@ -187,39 +184,41 @@ public final class ClientSubscription implements Subscriber {
         onError(ErrorReplies.of(failure));
     }
 
-    /** Takes the text of the error with which it has ended; only {@link #flush} follows. */
+    /**
+     * Writes the error that ends the subscription. Only {@link #flush} may be called afterwards.
+     */
     void onError(String text) {
-        last = true;
+        isLastChunk = true;
         try {
             RespWriter out = writer();
             // The encoding may have failed in the middle of a push.
-            Objects.requireNonNull(piece).cut(completeBytes);
+            Objects.requireNonNull(chunk).cut(completeBytes);
             writeError(text, out);
         } catch (RuntimeException | Error e) {
-            // The client cannot be told the end of the subscription, so the connection ends.
+            // The error cannot be delivered, so close the connection instead.
             connection().closeSoon(e);
         }
     }
 
-    /** Notes that a push is complete; returns the length of the piece. */
-    private int noteComplete() {
-        completeBytes = Objects.requireNonNull(piece).bytes().readableBytes();
+    /** Marks the end of a complete push, and returns the length of the chunk. */
+    private int markComplete() {
+        completeBytes = Objects.requireNonNull(chunk).bytes().readableBytes();
         return completeBytes;
     }
 
     @Override
     public void flush() {
-        Frames made = piece;
-        if (made == null) {
+        Frames encoded = chunk;
+        if (encoded == null) {
             return;
         }
-        piece = null;
+        chunk = null;
         writer = null;
-        // A subscription that catches up fills the next piece too, which then need not grow.
-        nextCapacity = Math.max(FIRST_CAPACITY, made.bytes().readableBytes());
-        PushBlock pushes = PushBlock.of(made, pushFlow);
+        // During catch-up the next chunk will be as large, so presize it to avoid growing.
+        nextCapacity = Math.max(FIRST_CAPACITY, encoded.bytes().readableBytes());
+        PushBlock pushes = PushBlock.of(encoded, pushFlow);
         CompletionQueue completions = connection().completions();
-        completions.completed(new PushedPiece(this, pushes, events, last));
+        completions.completed(new PushCompletion(this, pushes, events, isLastChunk));
         sentEvents.addAndGet(events);
         events = 0;
         completions.flush();
@@ -231,7 +230,7 @@ public final class ClientSubscription implements Subscriber {
             int pieceBytes = pushFlow.pieceBytes();
             Frames fresh = new Frames(allocator.buffer(Math.min(nextCapacity, pieceBytes)));
             out = new RespWriter(fresh, version, pieceBytes);
-            piece = fresh;
+            chunk = fresh;
             completeBytes = 0;
             writer = out;
         }

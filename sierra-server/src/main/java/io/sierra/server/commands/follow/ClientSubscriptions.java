@@ -39,16 +39,15 @@ public final class ClientSubscriptions implements ClientState {
 
     private final Client client;
 
-    /** Those of all clients. */
-    private final Map<UUID, ClientSubscription> everybodys;
+    /** The server-wide registry of subscriptions, by id. */
+    private final Map<UUID, ClientSubscription> registry;
 
     private final Map<UUID, ClientSubscription> subscriptions = new LinkedHashMap<>();
     private long heldBytes;
 
-    /** Begins without subscriptions. */
     public ClientSubscriptions(Client client) {
         this.client = client;
-        this.everybodys = client.commands().subscriptions();
+        this.registry = client.commands().subscriptions();
     }
 
     /** Returns the subscriptions of a client. */
@@ -67,7 +66,6 @@ public final class ClientSubscriptions implements ClientState {
         endAll(reason == null ? null : ErrorReplies.of(reason));
     }
 
-    /** Number of subscriptions that this client has. */
     public int count() {
         return subscriptions.size();
     }
@@ -77,7 +75,7 @@ public final class ClientSubscriptions implements ClientState {
         return heldBytes;
     }
 
-    /** The request of ESUB and EPSUB. */
+    /** Returns the request for ESUB or EPSUB. */
     static Request.Follow request(Subscribe command, Client client) {
         List<StreamId> streams =
                 command instanceof SubscribeStreams(var starts, _, _)
@@ -89,7 +87,7 @@ public final class ClientSubscriptions implements ClientState {
                 () -> of(client).subscribe(command));
     }
 
-    /** The request of EPSUB with a group. */
+    /** Returns the request for EPSUB with a consumer group. */
     static Request.Follow request(String group, SubscribePartitions command, Client client) {
         return new Request.Follow(
                 List.of(),
@@ -97,11 +95,11 @@ public final class ClientSubscriptions implements ClientState {
                 () -> of(client).join(group, command));
     }
 
-    /** Joins a group. The client is answered when the store has the new member. */
+    /** Joins a consumer group. The reply is sent once the membership is committed. */
     private void join(String group, SubscribePartitions command) {
         int partitions = client.node().partitioning().partitionCount();
-        requirePossible(client.node().subscriptions().problemWithCount(partitions));
-        requireRights(group, command.options());
+        requireSubscribable(client.node().subscriptions().problemWithCount(partitions));
+        requireGroupPermissions(group, command.options());
         ClientSubscription subscription =
                 new ClientSubscription(
                         client.connection(), PushFormat.of(command.options()), this::forget);
@@ -132,8 +130,8 @@ public final class ClientSubscriptions implements ClientState {
                 });
     }
 
-    /** A member must see what the others do: whatever it does not get, no other member gets. */
-    private void requireRights(String group, SubscriptionOptions options) {
+    /** A member must be able to read all of the group's events, or the group would skip some. */
+    private void requireGroupPermissions(String group, SubscriptionOptions options) {
         User limits = client.access().limits();
         if (limits != null
                 && !(limits.mayAppendTo(Groups.streamOf(group))
@@ -147,7 +145,7 @@ public final class ClientSubscriptions implements ClientState {
         }
     }
 
-    private void requirePossible(@Nullable Failure problem) {
+    private void requireSubscribable(@Nullable Failure problem) {
         if (client.session().version() != RespVersion.RESP3) {
             throw new RefusedException(NO_PUSHES);
         }
@@ -157,22 +155,20 @@ public final class ClientSubscriptions implements ClientState {
     }
 
     private void subscribe(Subscribe command) {
-        requirePossible(client.node().subscriptions().problemWith(command));
+        requireSubscribable(client.node().subscriptions().problemWith(command));
         PushFormat format = PushFormat.of(command.options());
         ClientSubscription opened = open(command, EventMatcher.of(command.options()), format);
         confirm(opened.id(), command.options().pushKind() == null);
         opened.feed().start();
     }
 
-    /**
-     * Opens a subscription of this client, whose command was checked before. The caller answers the
-     * client and then starts it.
-     */
+    /** Opens a validated subscription. The caller sends the reply and then starts the feed. */
     ClientSubscription open(Subscribe command, EventFilter filter, PushFormat format) {
         Subscribe seen = client.access().seen(command);
-        PushFormat named = seen == command ? format : RenamedStreams.of(format, command, seen);
+        PushFormat renamingFormat =
+                seen == command ? format : RenamedStreams.of(format, command, seen);
         ClientSubscription subscription =
-                new ClientSubscription(client.connection(), named, this::forget);
+                new ClientSubscription(client.connection(), renamingFormat, this::forget);
         EventFilter wanted = client.access().seen(EventMatcher.withoutPending(command, filter));
         subscription.bind(client.node().subscriptions().open(seen, wanted, subscription));
         add(subscription);
@@ -182,7 +178,7 @@ public final class ClientSubscriptions implements ClientState {
     private void add(ClientSubscription subscription) {
         subscriptions.put(subscription.id(), subscription);
         heldBytes += subscription.feed().heldBytes();
-        everybodys.put(subscription.id(), subscription);
+        registry.put(subscription.id(), subscription);
     }
 
     private void confirm(UUID id, boolean withPush) {
@@ -194,19 +190,19 @@ public final class ClientSubscriptions implements ClientState {
         }
     }
 
-    /** A subscription of any client. */
+    /** Returns the subscription with this id, whichever client owns it. */
     ClientSubscription find(UUID id) {
-        ClientSubscription subscription = everybodys.get(id);
+        ClientSubscription subscription = registry.get(id);
         if (subscription == null) {
             throw new RefusedException(new Failure.NoSuchSubscription());
         }
         return subscription;
     }
 
-    /** Ends a subscription on any client without a message. */
+    /** Ends a subscription of any client, without sending an error to its owner. */
     void unsubscribe(ClientSubscription subscription) {
         subscription.cancel();
-        everybodys.remove(subscription.id());
+        registry.remove(subscription.id());
         if (subscription.connection() == client.connection()) {
             remove(subscription);
         } else {
@@ -214,10 +210,10 @@ public final class ClientSubscriptions implements ClientState {
         }
     }
 
-    /** Forgets a subscription of this client that has ended. */
+    /** Unregisters an ended subscription of this client. */
     private void forget(ClientSubscription subscription) {
         subscription.cancel();
-        everybodys.remove(subscription.id());
+        registry.remove(subscription.id());
         remove(subscription);
     }
 
@@ -227,15 +223,11 @@ public final class ClientSubscriptions implements ClientState {
         }
     }
 
-    /**
-     * Ends all subscriptions.
-     *
-     * @param reason text of an error for the client; null: the client is told nothing
-     */
+    /** Ends all subscriptions, sending each the error {@code reason} unless that is null. */
     public void endAll(@Nullable String reason) {
         for (ClientSubscription subscription : subscriptions.values()) {
             subscription.cancel();
-            everybodys.remove(subscription.id());
+            registry.remove(subscription.id());
             if (reason != null) {
                 subscription.writeError(reason, client.reply());
             }

@@ -5,7 +5,7 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 
-/** Command that follows events, which it cannot do in a transaction. */
+/** Base class for subscriptions and blocking reads, which are not allowed in a transaction. */
 abstract class FollowCommand implements ServerCommand {
     @Override
     public String insteadInTransaction() {

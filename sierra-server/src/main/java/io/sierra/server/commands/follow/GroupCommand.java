@@ -15,23 +15,23 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * {@code EGROUP <name> <FROM …|DELETE>}: sets the positions of a group, forwards or back, or
- * deletes it. {@code EGROUP <name> <MAXDELIVERIES n|RETRY [stream]|SKIP stream>}: has it set events
- * aside, or give them out again.
+ * {@code EGROUP <name> <FROM …|DELETE>}: moves the checkpoints of a consumer group, or deletes it.
+ * {@code EGROUP <name> <MAXDELIVERIES n|RETRY [stream]|SKIP stream>}: configures when events are
+ * parked, or resumes parked streams.
  */
 public final class GroupCommand implements ServerCommand {
-    /** Least limit of deliveries: one member may end for any reason. */
+    /** A limit of 1 would park events whenever a member stops for an unrelated reason. */
     private static final int MIN_DELIVERIES = 2;
 
     private static final int MAX_DELIVERIES = 1000;
 
-    /** Work that may wait for the store, and returns the answer for the event loop. */
-    private interface Answered {
-        Runnable make(Groups groups) throws GroupException, IOException;
+    /** Runs off the event loop and returns the continuation that writes the reply. */
+    private interface BlockingOperation {
+        Runnable run(Groups groups) throws GroupException, IOException;
     }
 
-    private interface Change {
-        void make(Groups groups) throws GroupException, IOException;
+    private interface GroupUpdate {
+        void run(Groups groups) throws GroupException, IOException;
     }
 
     @Override
@@ -41,7 +41,7 @@ public final class GroupCommand implements ServerCommand {
 
     @Override
     public Request parse(Words words, Client client) {
-        String name = SubscriptionOptionWords.takeGroup(words);
+        String name = SubscriptionOptionParser.takeGroup(words);
         if (words.takeKeyword("DELETE")) {
             words.requireEnd();
             return new Request.Now(
@@ -59,14 +59,14 @@ public final class GroupCommand implements ServerCommand {
         if (skips || words.takeKeyword("RETRY")) {
             StreamId stream = skips || !words.atEnd() ? words.takeStreamId("stream id") : null;
             words.requireEnd();
-            Answered work =
+            BlockingOperation work =
                     groups -> {
                         int count = groups.giveOutAgain(name, stream, skips);
                         return () -> client.connection().reply().integer(count);
                     };
             return new Request.Now(() -> begin(name, work, client), client::hasRequestsUnderWay);
         }
-        SubscribePartitions start = new SubscribeWords(words).takeStartOfAll();
+        SubscribePartitions start = new SubscribeArguments(words).takeStartOfAll();
         Subscriptions subscriptions = client.node().subscriptions();
         return new Request.Follow(
                 List.of(),
@@ -88,16 +88,16 @@ public final class GroupCommand implements ServerCommand {
         return (int) max;
     }
 
-    private static void change(String name, Change change, Client client) {
-        Answered work =
+    private static void change(String name, GroupUpdate change, Client client) {
+        BlockingOperation work =
                 groups -> {
-                    change.make(groups);
+                    change.run(groups);
                     return client::replyOk;
                 };
         begin(name, work, client);
     }
 
-    private static void begin(String name, Answered work, Client client) {
+    private static void begin(String name, BlockingOperation work, Client client) {
         User limits = client.access().limits();
         StreamId stream = Groups.streamOf(name);
         if (limits != null && !limits.mayAppendTo(stream)) {
@@ -107,7 +107,7 @@ public final class GroupCommand implements ServerCommand {
         client.async()
                 .beginBlocking(() -> {
                     try {
-                        return work.make(client.commands().groups());
+                        return work.run(client.commands().groups());
                     } catch (GroupException | IOException | RuntimeException e) {
                         return () -> {
                             throw GroupReplies.refusal(e);

@@ -11,9 +11,9 @@ import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.Access;
-import io.sierra.server.commands.follow.MemberLedger.Change;
-import io.sierra.server.commands.follow.MemberLedger.Order;
-import io.sierra.server.commands.follow.MemberLedger.Snapshot;
+import io.sierra.server.commands.follow.InFlightTracker.AssignmentChange;
+import io.sierra.server.commands.follow.InFlightTracker.GroupInstruction;
+import io.sierra.server.commands.follow.InFlightTracker.Snapshot;
 import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.groups.Group.Filter;
@@ -36,21 +36,21 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events of the partitions that a group gives to one of its members. Only the thread of its {@link
- * Subscription} writes to the client, so the group's orders are carried out there, between two
+ * Feeds a consumer group member with the events of its assigned partitions. Only the thread of the
+ * {@link Subscription} writes to the client, so assignment changes are applied there, between
  * events.
  */
 final class GroupFeed implements Feed, GroupMember {
-    /** Largest window: the place of each event in it is kept. */
+    /** The maximum window, limited because the position of each unacknowledged event is stored. */
     static final long MAX_WINDOW = 100_000;
 
-    /** Interval at which positions are told, if the client wants no heartbeats. */
-    private static final long POSITIONS_MILLIS = 2000;
+    /** The interval at which read positions are recorded if the client requested no heartbeats. */
+    private static final long POSITION_INTERVAL_MILLIS = 2000;
 
     private final String groupName;
     private final String clientName;
 
-    /** Name by which an operator finds the client: its own, or else its address. */
+    /** The client's name, or else its address, for display to operators. */
     private final String client;
 
     private final Groups groups;
@@ -60,24 +60,24 @@ final class GroupFeed implements Feed, GroupMember {
     private final Filter filter;
     private final ClientSubscription subscriber;
 
-    private final MemberLedger ledger = new MemberLedger();
+    private final InFlightTracker tracker = new InFlightTracker();
     private final Subscription subscription;
 
-    /** Whether any partition has terms that are not plain. Thread of the subscription. */
-    private boolean hasTerms;
+    /** True if any partition has a redelivery filter. Confined to the subscription thread. */
+    private boolean hasRedeliveryFilters;
 
-    // ---- State of the group's thread
+    // ---- State of the group thread
 
-    private final UnreadablePartitions unreadable;
+    private final UnreadablePartitionTracker unreadable;
 
-    /** Last orders, which the group repeats at each look; null if one is due in any case. */
-    private Order.@Nullable Assign lastAssign;
+    /** The last instructions, to suppress the group's periodic repeats. Null forces a resend. */
+    private GroupInstruction.@Nullable Assign lastAssign;
 
-    private Order.@Nullable GiveUp lastGiveUp;
-    private long sentOrders;
+    private GroupInstruction.@Nullable Revoke lastRevoke;
+    private long sentInstructions;
 
-    /** {@link Snapshot#moved} when positions were last stored. */
-    private long storedMoved;
+    /** The value of {@link Snapshot#moved} when checkpoints were last stored. */
+    private long storedProgress;
 
     GroupFeed(
             String groupName,
@@ -93,7 +93,7 @@ final class GroupFeed implements Feed, GroupMember {
         this.command = command;
         this.filter = filterOf(command.options());
         this.subscriber = subscriber;
-        this.unreadable = new UnreadablePartitions(groupName, System.nanoTime());
+        this.unreadable = new UnreadablePartitionTracker(groupName, System.nanoTime());
         this.client =
                 clientName.isEmpty()
                         ? ClientConnection.textOf(subscriber.connection().remoteAddress())
@@ -103,12 +103,12 @@ final class GroupFeed implements Feed, GroupMember {
         this.subscription =
                 subscriptions.openWithoutPartitions(
                         command.window(),
-                        heartbeatMillis == 0 ? POSITIONS_MILLIS : heartbeatMillis,
+                        heartbeatMillis == 0 ? POSITION_INTERVAL_MILLIS : heartbeatMillis,
                         event ->
-                                hasTerms
-                                        ? ledger.givesOut(event, wanted.matches(event))
+                                hasRedeliveryFilters
+                                        ? tracker.shouldDeliver(event, wanted.matches(event))
                                         : wanted.matches(event),
-                        new Delivery());
+                        new TrackingSubscriber());
     }
 
     private static Filter filterOf(SubscriptionOptions options) {
@@ -120,7 +120,7 @@ final class GroupFeed implements Feed, GroupMember {
                 new String(options.streamPrefix(), StandardCharsets.UTF_8));
     }
 
-    /** Events that were asked for, without the states of groups and what members may not see. */
+    /** Returns the requested filter, minus the events of group states and of {@code $users}. */
     private static EventFilter eventsOf(SubscriptionOptions options) {
         EventFilter wanted = EventMatcher.of(options);
         EventFilter states = EventMatcher.of(Groups.STATE_NAMES, Groups.STREAM_PREFIX);
@@ -132,15 +132,15 @@ final class GroupFeed implements Feed, GroupMember {
         return groupName;
     }
 
-    /** Joins the group, which tells it its partitions after {@link #start}. May block. */
+    /** Joins the group, which assigns partitions after {@link #start}. May block. */
     void join() throws GroupException, IOException {
         groups.join(groupName, this, this::firstPositions);
-        if (subscription.hasEnded()) { // the client has gone meanwhile
+        if (subscription.hasEnded()) { // the client disconnected during the join
             groups.leave(groupName, this);
         }
     }
 
-    /** Positions of a new group. Where a partition ends is not known while it cannot be read. */
+    /** Returns a new group's start positions. Fails if LATEST needs an unreadable partition. */
     private long[] firstPositions() throws GroupException, IOException {
         for (int partitionId : subscriptions.latestOf(command).toArray()) {
             Failure problem = subscriptions.problemOf(partitionId);
@@ -151,7 +151,7 @@ final class GroupFeed implements Feed, GroupMember {
         return subscriptions.startsOf(command);
     }
 
-    // ---- Calls of the client
+    // ---- Called by the client's connection
 
     @Override
     public UUID id() {
@@ -171,7 +171,7 @@ final class GroupFeed implements Feed, GroupMember {
 
     @Override
     public void acknowledge(long cursor) {
-        ledger.acknowledge(cursor);
+        tracker.acknowledge(cursor);
         subscription.acknowledge(cursor);
     }
 
@@ -191,7 +191,7 @@ final class GroupFeed implements Feed, GroupMember {
         return subscription.progress();
     }
 
-    // ---- Calls of the group
+    // ---- Called by the group
 
     @Override
     public String name() {
@@ -205,86 +205,87 @@ final class GroupFeed implements Feed, GroupMember {
 
     @Override
     public void assign(SortedMap<Integer, Long> partitions, long generation) {
-        assign(new Order.Assign(partitions, generation));
+        assign(new GroupInstruction.Assign(partitions, generation));
     }
 
     @Override
     public void assign(SortedMap<Integer, Long> partitions, long generation, List<Share> shares) {
-        Map<Integer, PartitionTerms> terms = new HashMap<>();
+        Map<Integer, RedeliveryFilter> filters = new HashMap<>();
         for (int partitionId : partitions.keySet()) {
             Share share = shares.get(partitionId);
             if (share.aside().round() != 0) {
-                terms.put(partitionId, PartitionTerms.of(share));
+                filters.put(partitionId, RedeliveryFilter.of(share));
             }
         }
-        assign(new Order.Assign(partitions, generation, terms));
+        assign(new GroupInstruction.Assign(partitions, generation, filters));
     }
 
-    private void assign(Order.Assign order) {
-        if (lastAssign == null || !order.repeats(lastAssign)) {
-            lastAssign = order;
-            lastGiveUp = null;
-            send(order);
+    private void assign(GroupInstruction.Assign instruction) {
+        if (lastAssign == null || !instruction.repeats(lastAssign)) {
+            lastAssign = instruction;
+            lastRevoke = null;
+            send(instruction);
         }
     }
 
     @Override
     public void giveUp(Set<Integer> partitionIds) {
-        Order.GiveUp order = new Order.GiveUp(partitionIds);
-        if (!order.equals(lastGiveUp)) {
-            lastGiveUp = order;
-            send(order);
+        GroupInstruction.Revoke instruction = new GroupInstruction.Revoke(partitionIds);
+        if (!instruction.equals(lastRevoke)) {
+            lastRevoke = instruction;
+            send(instruction);
         }
     }
 
-    private void send(Order order) {
-        sentOrders++;
-        subscription.execute(() -> carryOut(order));
+    private void send(GroupInstruction instruction) {
+        sentInstructions++;
+        subscription.execute(() -> applyInstruction(instruction));
     }
 
     @Override
     public Map<Integer, Long> givenUp(long generation) {
-        Snapshot now = ledger.snapshot();
-        // An order that is under way may take a partition back, and two members would read it.
-        return now.generation() == generation && now.orders() == sentOrders
+        Snapshot now = tracker.snapshot();
+        // An instruction that is still queued may reclaim a partition, which two members would then
+        // read.
+        return now.generation() == generation && now.instructions() == sentInstructions
                 ? now.givenUp()
                 : Map.of();
     }
 
     @Override
     public Map<Integer, Long> positions(long generation) {
-        Snapshot now = ledger.snapshot();
+        Snapshot now = tracker.snapshot();
         return now.generation() == generation ? now.positions() : Map.of();
     }
 
     @Override
     public Map<Integer, Long> rounds() {
-        return ledger.rounds();
+        return tracker.rounds();
     }
 
     @Override
     public Unacknowledged unacknowledged(long generation) {
-        return ledger.unacknowledged(generation);
+        return tracker.unacknowledged(generation);
     }
 
     @Override
     public boolean takeMoved() {
-        long moved = ledger.snapshot().moved();
-        boolean hasMoved = moved - storedMoved >= MemberLedger.WORTH_STORING;
-        storedMoved = hasMoved ? moved : storedMoved;
+        long moved = tracker.snapshot().moved();
+        boolean hasMoved = moved - storedProgress >= InFlightTracker.CHECKPOINT_THRESHOLD;
+        storedProgress = hasMoved ? moved : storedProgress;
         return hasMoved;
     }
 
     @Override
     public @Nullable Wait currentWait() {
-        MemberLedger.Waiting waiting = ledger.snapshot().waiting();
+        InFlightTracker.AcknowledgementWait waiting = tracker.snapshot().waiting();
         if (waiting == null) {
             return null;
         }
         long commandNanos = subscriber.connection().session().activeAtNanos();
-        long heardNanos =
+        long lastActivityNanos =
                 later(waiting.sinceNanos(), later(waiting.acknowledgedNanos(), commandNanos));
-        return new Wait(client, waiting.sinceMillis(), waiting.sinceNanos(), heardNanos);
+        return new Wait(client, waiting.sinceMillis(), waiting.sinceNanos(), lastActivityNanos);
     }
 
     private static long later(long oneNanos, long otherNanos) {
@@ -295,7 +296,7 @@ final class GroupFeed implements Feed, GroupMember {
     public Set<Integer> unreadable() {
         long now = System.nanoTime();
         if (unreadable.isDue(now)) {
-            unreadable.look(ledger.snapshot().reading(), this::problemOf, now);
+            unreadable.check(tracker.snapshot().reading(), this::problemOf, now);
         }
         return unreadable.ids();
     }
@@ -328,23 +329,23 @@ final class GroupFeed implements Feed, GroupMember {
         });
     }
 
-    // ---- Thread of the subscription
+    // ---- Subscription thread
 
-    /** Goes on with the partitions that it has after an order, and tells the client of a change. */
-    private void carryOut(Order order) {
-        if (order instanceof Order.Assign assign) {
-            hasTerms = !assign.terms().isEmpty();
+    /** Applies an instruction from the group, and notifies the client if its partitions changed. */
+    private void applyInstruction(GroupInstruction instruction) {
+        if (instruction instanceof GroupInstruction.Assign assign) {
+            hasRedeliveryFilters = !assign.redelivery().isEmpty();
         }
-        Change change = ledger.apply(order);
+        AssignmentChange change = tracker.apply(instruction);
         if (change != null) {
-            subscriber.onAssigned(new Assigned(change.starts()));
+            subscriber.onAssigned(new AssignedPositions(change.starts()));
             subscription.acknowledge(change.acknowledgedEnd() - 1);
             subscription.changePartitions(change.starts());
         }
     }
 
-    /** Notes what is read, and passes on what the client has asked for. */
-    private final class Delivery implements Subscriber {
+    /** Records progress in the tracker, and forwards the callbacks that the client requested. */
+    private final class TrackingSubscriber implements Subscriber {
         @Override
         public boolean isReady() {
             return subscriber.isReady();
@@ -352,10 +353,10 @@ final class GroupFeed implements Feed, GroupMember {
 
         @Override
         public boolean hasRoomInWindow() {
-            return !hasTerms || ledger.hasRoom();
+            return !hasRedeliveryFilters || tracker.hasRoom();
         }
 
-        /** Spares the group: the member that got the partition next would end, too. */
+        /** A failed partition must not end the member, or it would end each new owner in turn. */
         @Override
         public boolean outlivesFailedPartitions() {
             return true;
@@ -363,13 +364,13 @@ final class GroupFeed implements Feed, GroupMember {
 
         @Override
         public boolean onEvent(long cursor, EventView event) {
-            ledger.onSent(cursor, event);
+            tracker.onSent(cursor, event);
             return subscriber.onEvent(cursor, event);
         }
 
         @Override
         public void onCaughtUp(Positions positions) {
-            ledger.onRead(positions);
+            tracker.onRead(positions);
             if (command.options().caughtUp()) {
                 subscriber.onCaughtUp(positions);
             }
@@ -377,7 +378,7 @@ final class GroupFeed implements Feed, GroupMember {
 
         @Override
         public void onHeartbeat(Positions positions) {
-            ledger.onRead(positions);
+            tracker.onRead(positions);
             if (command.options().heartbeatMillis() > 0) {
                 subscriber.onHeartbeat(positions);
             }
@@ -394,8 +395,8 @@ final class GroupFeed implements Feed, GroupMember {
         }
     }
 
-    /** The partitions of a member, as the client hears of them. */
-    private record Assigned(Map<Integer, Long> partitions) implements Positions {
+    /** A member's partitions and their start sequences, for the {@code assigned} push. */
+    private record AssignedPositions(Map<Integer, Long> partitions) implements Positions {
         @Override
         public int size() {
             return partitions.size();

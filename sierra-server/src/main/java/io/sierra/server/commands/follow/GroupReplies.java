@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Answers of groups, above all to {@code ESUBS GROUPS}: all of them, and how far they are. */
+/** Writes the reply to {@code ESUBS GROUPS}, and the errors of consumer group commands. */
 final class GroupReplies {
     private static final ReplyKey GROUP = ReplyKey.of("group");
     private static final ReplyKey LAG = ReplyKey.of("lag");
@@ -37,20 +37,20 @@ final class GroupReplies {
 
     private GroupReplies() {}
 
-    /** The refusal of a command that a group could not carry out. */
+    /** Converts the exception of a group operation into an error reply. */
     static RefusedException refusal(Exception e) {
         return e instanceof GroupException
                 ? new RefusedException(String.valueOf(e.getMessage()))
                 : new RefusedException(ReadFailures.of(e));
     }
 
-    /** Finds the groups, which may take a while; returns the answer for the event loop. */
+    /** Lists the groups, which may block, and returns the continuation that writes the reply. */
     static Runnable find(@Nullable User limits, Groups all, ClientConnection connection) {
         try {
             List<Groups.Status> groups =
                     all.list().stream()
-                            .filter(one ->
-                                    limits == null || limits.sees(Groups.streamOf(one.name())))
+                            .filter(item ->
+                                    limits == null || limits.sees(Groups.streamOf(item.name())))
                             .toList();
             return () -> {
                 RespWriter out = connection.reply();
@@ -64,21 +64,21 @@ final class GroupReplies {
         }
     }
 
-    /** Writes a group. Fields about trouble are there only if there is some. */
+    /** Writes one group. Fields that report problems are omitted when empty. */
     private static void write(Groups.Status status, @Nullable User limits, RespWriter out) {
         List<Integer> unreadable = status.group().unreadable();
         Timeout timeout = status.group().lastTimeout();
         int maxDeliveries = status.group().maxDeliveries();
-        List<AsideStream> aside =
+        List<AsideStream> parked =
                 status.group().waiting().stream()
-                        .filter(one -> limits == null || limits.sees(StreamId.of(one.id())))
+                        .filter(item -> limits == null || limits.sees(StreamId.of(item.id())))
                         .toList();
         out.mapHeader(
                 3
                         + (unreadable.isEmpty() ? 0 : 1)
                         + (timeout == null ? 0 : 1)
                         + (maxDeliveries == 0 ? 0 : 1)
-                        + (aside.isEmpty() ? 0 : 1));
+                        + (parked.isEmpty() ? 0 : 1));
         out.key(GROUP);
         out.bulk(status.name());
         out.key(LAG);
@@ -101,10 +101,10 @@ final class GroupReplies {
             out.key(MAX_DELIVERIES);
             out.integer(maxDeliveries);
         }
-        if (!aside.isEmpty()) {
+        if (!parked.isEmpty()) {
             out.key(SET_ASIDE);
-            out.arrayHeader(aside.size());
-            aside.forEach(stream -> write(stream, out));
+            out.arrayHeader(parked.size());
+            parked.forEach(stream -> write(stream, out));
         }
     }
 

@@ -4,13 +4,13 @@ import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.PartitionSetText;
-import io.sierra.server.commands.internal.TagKeys;
+import io.sierra.server.commands.internal.TagKeyParser;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions of a subscription, in whose text a tag may replace a partition key.
+ * The partition set of a subscription, in which tags may stand for partition keys.
  *
- * @param tagProblem why the store rejects the tags in the text; null if there is no problem
+ * @param tagProblem the reason why the store rejects the tags, or null
  */
 record ParsedPartitions(PartitionSet set, @Nullable Failure tagProblem) {
     /** Returns null if the text is not a set of partitions. */
@@ -19,7 +19,9 @@ record ParsedPartitions(PartitionSet set, @Nullable Failure tagProblem) {
         if (plain != null) {
             return new ParsedPartitions(plain, /* tagProblem= */ null);
         }
-        PartitionSet tagged = PartitionSetText.parse(TagKeys.replaceIn(text));
-        return tagged == null ? null : new ParsedPartitions(tagged, TagKeys.problemWith(keyRule));
+        PartitionSet tagged = PartitionSetText.parse(TagKeyParser.replaceIn(text));
+        return tagged == null
+                ? null
+                : new ParsedPartitions(tagged, TagKeyParser.problemWith(keyRule));
     }
 }

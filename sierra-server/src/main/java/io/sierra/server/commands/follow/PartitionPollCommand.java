@@ -16,7 +16,7 @@ public final class PartitionPollCommand extends FollowCommand {
 
     @Override
     public Request.Follow parse(Words words, Client client) {
-        PollWords poll = new PollWords(words);
+        PollArguments poll = new PollArguments(words);
         return ClientPoll.request(poll.takePartitions(), poll.filter(), poll.text(), client);
     }
 }

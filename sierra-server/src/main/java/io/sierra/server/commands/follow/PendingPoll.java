@@ -18,9 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An unanswered EREAD, EPREAD or XREAD; its time includes the wait. The methods of {@link
- * PollListener} are called by a thread of the subscriptions. While the poll waits it holds no
- * buffer.
+ * An in-flight EREAD, EPREAD or XREAD, whose latency includes the time blocked. A subscription
+ * thread calls the {@link PollListener} methods. A blocked poll holds no buffer.
  */
 final class PendingPoll extends EncodedReply implements PollListener {
     private static final Logger LOG = LoggerFactory.getLogger(PendingPoll.class);
@@ -28,36 +27,36 @@ final class PendingPoll extends EncodedReply implements PollListener {
     private final Poll command;
     private final FrontEnd frontEnd;
     private final Runnable onAnswered;
-    private final boolean tellsNext;
-    private final boolean showsEntries;
+    private final boolean includesNext;
+    private final boolean asEntries;
 
-    /** The events so far; used by the subscriptions alone. */
+    /** The events collected so far. Confined to the subscription thread. */
     private @Nullable PollPage page;
 
     /**
-     * A poll without events.
+     * Creates a poll.
      *
-     * @param tellsNext whether the reply tells for each name where to go on
-     * @param showsEntries whether events have the form of Redis's entries
-     * @param onAnswered called on the event loop when the result is in
+     * @param includesNext true if the reply includes the next position of each stream or partition
+     * @param asEntries true to encode events as Redis Streams entries
+     * @param onAnswered called on the event loop when the result has arrived
      */
     PendingPoll(
             ClientConnection connection,
             FrontEnd frontEnd,
             KnownCommand knownCommand,
             Poll command,
-            boolean tellsNext,
-            boolean showsEntries,
+            boolean includesNext,
+            boolean asEntries,
             Runnable onAnswered) {
         super(connection, knownCommand, /* isTimed= */ command.blockMillis() == Poll.NO_WAIT);
         this.frontEnd = frontEnd;
         this.onAnswered = onAnswered;
         this.command = command;
-        this.tellsNext = tellsNext;
-        this.showsEntries = showsEntries;
+        this.includesNext = includesNext;
+        this.asEntries = asEntries;
     }
 
-    /** Lets pushes overtake it, for it may wait for long. */
+    /** A poll can block for a long time, so pushes must not wait for it. */
     @Override
     protected boolean mayBeOvertaken() {
         return true;
@@ -76,8 +75,8 @@ final class PendingPoll extends EncodedReply implements PollListener {
             current =
                     new PollPage(
                             command,
-                            tellsNext,
-                            showsEntries,
+                            includesNext,
+                            asEntries,
                             version(),
                             frontEnd.options().pageBytes(),
                             memory.longReplyBytes(),
@@ -90,7 +89,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
     @Override
     public void onEnd(IntToLongFunction next) {
         try {
-            if (tellsNext || page != null) {
+            if (includesNext || page != null) {
                 succeed(page().encode(next));
             }
         } catch (RuntimeException | OutOfMemoryError e) {

@@ -6,8 +6,7 @@ import io.sierra.server.connection.Request;
 
 /**
  * {@code EREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [CONTAINS <text>] [PARTITION_KEY
- * <uuid>] STREAMS <stream_id> … <version> …}: reads, and waits for the first event if there is
- * none.
+ * <uuid>] STREAMS <stream_id> … <version> …}: reads events, optionally blocking until one arrives.
  */
 public final class PollCommand extends FollowCommand {
     @Override
@@ -17,7 +16,7 @@ public final class PollCommand extends FollowCommand {
 
     @Override
     public Request.Follow parse(Words words, Client client) {
-        PollWords poll = new PollWords(words);
+        PollArguments poll = new PollArguments(words);
         return ClientPoll.request(poll.takeStreams(), poll.filter(), poll.text(), client);
     }
 }

@@ -19,60 +19,60 @@ import java.util.List;
 import java.util.function.IntToLongFunction;
 
 /**
- * The reply to an EREAD, EPREAD or XREAD: a name and an array of events for each stream or
- * partition that has any. It is a map in RESP3 and an array of pairs in RESP2, as Redis's reply to
- * XREAD.
+ * Builds the reply to EREAD, EPREAD or XREAD: the name and events of each stream or partition that
+ * has events. Like Redis's XREAD reply, it is a map in RESP3 and an array of pairs in RESP2.
  */
 final class PollPage {
     private static final int FIRST_CAPACITY = 512;
 
     private final Poll command;
-    private final boolean tellsNext;
+    private final boolean includesNext;
     private final RespVersion version;
     private final ByteBufAllocator allocator;
     private final int longFromBytes;
 
-    /** The encoded events, apart from the reply because their number has to come first. */
+    /** The encoded events, buffered separately because their count must precede them. */
     private final Frames events;
 
     private final PageWriter writer;
     private final List<Section> sections = new ArrayList<>();
 
     /**
-     * An empty page.
+     * Creates an empty page.
      *
-     * @param tellsNext whether the reply has all names of the command, and tells for each where to
-     *     go on
-     * @param showsEntries whether events have the form of Redis's entries
-     * @param maxBytes limit of a page with more than one event
-     * @param longFromBytes length from which metadata and payloads are read while they are sent
+     * @param includesNext true to list every requested stream or partition with its next position
+     * @param asEntries true to encode events as Redis Streams entries
+     * @param maxBytes the size limit of a page with more than one event
+     * @param longFromBytes the size from which metadata and payloads are streamed instead of copied
      */
     PollPage(
             Poll command,
-            boolean tellsNext,
-            boolean showsEntries,
+            boolean includesNext,
+            boolean asEntries,
             RespVersion version,
             int maxBytes,
             int longFromBytes,
             ByteBufAllocator allocator) {
         this.command = command;
-        this.tellsNext = tellsNext;
+        this.includesNext = includesNext;
         this.version = version;
         this.allocator = allocator;
         this.longFromBytes = longFromBytes;
         this.events = new Frames(allocator.buffer(FIRST_CAPACITY));
         this.writer =
-                showsEntries
+                asEntries
                         ? new EntryPageWriter(events, version, maxBytes, longFromBytes)
                         : new PageWriter(events, version, maxBytes, longFromBytes);
     }
 
-    /** Adds an event of a stream or partition of the command; false if there is no room for it. */
+    /**
+     * Adds an event of the stream or partition at this index. Returns false if the page is full.
+     */
     boolean add(int index, EventView event) {
         if (!writer.onEvent(event)) {
             return false;
         }
-        if (tellsNext) {
+        if (includesNext) {
             beginSections(index + 1);
         } else if (sections.isEmpty() || sections.getLast().index != index) {
             sections.add(new Section(index));
@@ -84,13 +84,13 @@ final class PollPage {
     }
 
     /**
-     * The reply with the events so far, of which there is one at least unless it tells where to go
-     * on. The caller releases it.
+     * Encodes the reply, which the caller must release. The page must have an event unless it
+     * includes next positions.
      *
-     * @param next version or sequence to go on at, by the index of the stream or partition
+     * @param next returns the next version or sequence, given the index of a stream or partition
      */
     Frames encode(IntToLongFunction next) {
-        if (tellsNext) {
+        if (includesNext) {
             beginSections(size());
         }
         ByteBuf encoded = events.bytes();
@@ -107,7 +107,7 @@ final class PollPage {
                     reply.arrayHeader(2);
                 }
                 reply.bulk(nameOf(section.index));
-                if (tellsNext) {
+                if (includesNext) {
                     EventReplies.polled(section.count, reply);
                 } else {
                     reply.arrayHeader(section.count);
@@ -115,7 +115,7 @@ final class PollPage {
                 if (section.count > 0) {
                     reply.frames(events, section.endOffset - encoded.readerIndex());
                 }
-                if (tellsNext) {
+                if (includesNext) {
                     EventReplies.next(next.applyAsLong(section.index), reply);
                 }
             }
@@ -137,7 +137,7 @@ final class PollPage {
         events.release();
     }
 
-    /** Number of streams or partitions of the command. */
+    /** Returns the number of streams or partitions in the command. */
     private int size() {
         return switch (command) {
             case ReadStreams read -> read.streams().size();
@@ -166,7 +166,7 @@ final class PollPage {
         final int index;
         int count;
 
-        /** End of the section in the buffer of events, exclusive. */
+        /** The section's exclusive end offset in the event buffer. */
         int endOffset;
 
         Section(int index) {

@@ -10,7 +10,7 @@ import io.sierra.server.text.GlobPattern;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** {@code PUBSUB CHANNELS|NUMSUB|NUMPAT}: channels and patterns of all connections. */
+/** {@code PUBSUB CHANNELS|NUMSUB|NUMPAT}: reports the channels and patterns of all clients. */
 public final class PubSubCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {
@@ -28,7 +28,7 @@ public final class PubSubCommand extends ImmediateCommand {
         GlobPattern pattern = GlobPattern.of(request.count() == 2 ? "*" : request.text(2));
         List<ByteBuffer> matching =
                 channels.names().stream()
-                        .filter(name -> mayKnow(name.array(), client))
+                        .filter(name -> isVisibleTo(name.array(), client))
                         .filter(name -> pattern.matches(name.array(), name.capacity()))
                         .toList();
         RespWriter out = client.reply();
@@ -36,21 +36,19 @@ public final class PubSubCommand extends ImmediateCommand {
         matching.forEach(name -> out.bulk(name.array()));
     }
 
-    /** {@code NUMSUB [channel …]}: each with the number of its connections. */
+    /** {@code NUMSUB [channel …]}: returns the number of subscribers of each channel. */
     private static void subscribers(Arguments request, NamesInUse channels, Client client) {
         RespWriter out = client.reply();
         out.arrayHeader(2 * (request.count() - 2));
         for (int i = 2; i < request.count(); i++) {
             out.bulk(request.bytes(i));
-            boolean isKnown = mayKnow(request.bytes(i), client);
-            out.integer(isKnown ? channels.usersOf(ByteBuffer.wrap(request.bytes(i))) : 0);
+            boolean isVisible = isVisibleTo(request.bytes(i), client);
+            out.integer(isVisible ? channels.usersOf(ByteBuffer.wrap(request.bytes(i))) : 0);
         }
     }
 
-    /**
-     * Whether a client may know that others listen to a channel: not if it names a hidden stream.
-     */
-    private static boolean mayKnow(byte[] channel, Client client) {
+    /** Returns false if the channel names a stream that is hidden from the client. */
+    private static boolean isVisibleTo(byte[] channel, Client client) {
         return !(ChannelName.parse(channel, KeyRule.NAME)
                         instanceof ChannelName.Events(var command))
                 || client.access().seen(command).equals(command);

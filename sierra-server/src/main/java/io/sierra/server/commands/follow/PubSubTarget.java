@@ -9,25 +9,23 @@ import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.commands.push.PushFormat;
 import java.nio.charset.StandardCharsets;
 
-/** Meaning of a channel, or of a pattern of channels, for those who listen. */
+/** The result of resolving a channel or pattern: a subscription, nothing, or an error. */
 sealed interface PubSubTarget {
     /**
-     * Limit of a pattern, which is compared with every event. The id of a stream is 255 bytes at
-     * most.
+     * Limited because a pattern is matched against every event. Stream ids have up to 255 bytes.
      */
     int MAX_PATTERN_BYTES = 1024;
 
-    /** Events. */
+    /** A subscription to events. */
     record Events(Subscribe command, EventFilter filter, PushFormat format)
             implements PubSubTarget {}
 
-    /** No message, ever. */
+    /** An unrelated channel or pattern, which never receives a message. */
     record Silence() implements PubSubTarget {}
 
-    /** Refusal, with its reason. */
+    /** An invalid channel or pattern. */
     record Refused(Failure failure) implements PubSubTarget {}
 
-    /** The target of a channel in a store with this rule. */
     static PubSubTarget ofChannel(byte[] channel, KeyRule keyRule) {
         return switch (ChannelName.parse(channel, keyRule)) {
             case ChannelName.Events(var command) ->
@@ -37,7 +35,6 @@ sealed interface PubSubTarget {
         };
     }
 
-    /** The target of a pattern in a server of {@code partitionCount} partitions. */
     static PubSubTarget ofPattern(byte[] pattern, int partitionCount) {
         if (pattern.length > MAX_PATTERN_BYTES) {
             return new Refused(

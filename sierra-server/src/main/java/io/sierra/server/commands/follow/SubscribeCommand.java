@@ -17,7 +17,7 @@ import io.sierra.server.connection.Request;
 public final class SubscribeCommand extends FollowCommand {
     @Override
     public Request.Follow parse(Words words, Client client) {
-        SubscribeWords subscribe = new SubscribeWords(words);
+        SubscribeArguments subscribe = new SubscribeArguments(words);
         Subscribe command =
                 words.command().equals("esub")
                         ? subscribe.takeStreams()

@@ -18,8 +18,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ESUBS [POSITIONS n | GROUPS | WORKERS [n [stream]]]}: subscriptions of all clients, or
- * groups, and their progress.
+ * {@code ESUBS [POSITIONS n | GROUPS | WORKERS [n [stream]]]}: lists the subscriptions of all
+ * clients, or the consumer groups, with their progress.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class SubscriptionsCommand extends ImmediateCommand {
@@ -43,8 +43,9 @@ public final class SubscriptionsCommand extends ImmediateCommand {
     private static final ReplyKey NEXT = ReplyKey.of("next");
     private static final ReplyKey END = ReplyKey.of("end");
 
-    /** A subscription; {@code progress} is null if it is not known. */
-    private record Entry(ClientSubscription subscription, @Nullable Progress progress) {
+    /** A subscription and its progress, which is null if it could not be determined. */
+    private record SubscriptionStatus(
+            ClientSubscription subscription, @Nullable Progress progress) {
         boolean isVisibleTo(@Nullable User limits) {
             return limits == null
                     || (progress != null
@@ -65,7 +66,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
             return;
         }
         if (request.count() >= 2 && request.count() <= 4 && request.is(1, "WORKERS")) {
-            WorkerReplies.answer(request, client);
+            StreamGroupReplies.answer(request, client);
             return;
         }
         boolean isPlain = request.count() == 1;
@@ -77,37 +78,38 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         if (!isPlain && !request.text(2).matches("\\d{1,9}")) {
             throw new RefusedException("ERR POSITIONS must be a non-negative integer");
         }
-        int most = isPlain ? DEFAULT_POSITIONS : Integer.parseInt(request.text(2));
-        client.async().beginBlocking(() -> find(limits, most, client));
+        int maxPositions = isPlain ? DEFAULT_POSITIONS : Integer.parseInt(request.text(2));
+        client.async().beginBlocking(() -> find(limits, maxPositions, client));
     }
 
-    /** Finds the subscriptions. The end of a stream may come from the disk or another node. */
-    private static Runnable find(@Nullable User limits, int most, Client client) {
-        List<Entry> entries =
+    /** Collects the subscriptions. May block, because stream ends come from disk or other nodes. */
+    private static Runnable find(@Nullable User limits, int maxPositions, Client client) {
+        List<SubscriptionStatus> entries =
                 client.commands().subscriptions().values().stream()
                         .map(SubscriptionsCommand::entry)
                         .filter(entry -> entry.isVisibleTo(limits))
                         .sorted(
-                                Comparator.comparingLong((Entry entry) ->
+                                Comparator.comparingLong((SubscriptionStatus entry) ->
                                                 entry.subscription.connection().session().id())
                                         .thenComparing(entry -> entry.subscription.id()))
                         .toList();
         return () -> {
             RespWriter out = client.reply();
             out.arrayHeader(entries.size());
-            entries.forEach(entry -> write(entry, most, out));
+            entries.forEach(entry -> write(entry, maxPositions, out));
         };
     }
 
-    private static Entry entry(ClientSubscription subscription) {
+    private static SubscriptionStatus entry(ClientSubscription subscription) {
         try {
-            return new Entry(subscription, subscription.progress());
+            return new SubscriptionStatus(subscription, subscription.progress());
         } catch (IOException | RuntimeException _) {
-            return new Entry(subscription, /* progress= */ null); // the others can still be shown
+            return new SubscriptionStatus(
+                    subscription, /* progress= */ null); // do not fail the whole list
         }
     }
 
-    private static void write(Entry entry, int most, RespWriter out) {
+    private static void write(SubscriptionStatus entry, int maxPositions, RespWriter out) {
         ClientSubscription subscription = entry.subscription;
         ClientConnection owner = subscription.connection();
         Progress progress = entry.progress;
@@ -130,12 +132,12 @@ public final class SubscriptionsCommand extends ImmediateCommand {
             out.bulk(group);
         }
         if (progress != null) {
-            write(progress, most, out);
+            write(progress, maxPositions, out);
         }
     }
 
-    private static void write(Progress progress, int most, RespWriter out) {
-        boolean areStreams = progress.positions().stream().anyMatch(one -> one.stream() != null);
+    private static void write(Progress progress, int maxPositions, RespWriter out) {
+        boolean areStreams = progress.positions().stream().anyMatch(item -> item.stream() != null);
         out.key(areStreams ? STREAMS : PARTITIONS);
         out.integer(progress.positions().size());
         out.key(SENT);
@@ -150,7 +152,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         List<Position> shown =
                 progress.positions().stream()
                         .sorted(Comparator.comparingLong(Position::lag).reversed())
-                        .limit(most)
+                        .limit(maxPositions)
                         .toList();
         out.arrayHeader(shown.size());
         shown.forEach(position -> write(position, out));

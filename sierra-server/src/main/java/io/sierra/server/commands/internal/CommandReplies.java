@@ -9,13 +9,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Replies to {@code COMMAND} and its subcommands. The kinds of strings matter: redis-cli asserts
- * that keys and texts are bulk strings and that flags are simple ones, and aborts otherwise.
+ * Writes the replies to {@code COMMAND} and its subcommands. String types matter: redis-cli aborts
+ * unless keys and texts are bulk strings and flags are simple strings.
  */
 public final class CommandReplies {
     private final CommandTable table;
 
-    /** Replies about the commands of {@code table}. */
     public CommandReplies(CommandTable table) {
         this.table = table;
     }
@@ -37,9 +36,9 @@ public final class CommandReplies {
     }
 
     /**
-     * {@code COMMAND INFO [name …]}: an array with null for unknown names.
+     * {@code COMMAND INFO [name …]}: an array with null for each unknown name.
      *
-     * @param names in any case; all commands if there are none
+     * @param names case-insensitive command names, or empty for all commands
      */
     public void info(List<String> names, RespWriter writer) {
         if (names.isEmpty()) {
@@ -58,9 +57,9 @@ public final class CommandReplies {
     }
 
     /**
-     * {@code COMMAND DOCS [name …]}: a map of names to documentation.
+     * {@code COMMAND DOCS [name …]}: a map from name to documentation that omits unknown names.
      *
-     * @param names in any case; all commands if there are none. Unknown names are left out
+     * @param names case-insensitive command names, or empty for all commands
      */
     public void docs(List<String> names, RespWriter writer) {
         Collection<CommandSpec> commands =
@@ -84,8 +83,8 @@ public final class CommandReplies {
         writer.integer(command.lastKey());
         writer.integer(command.keyStep());
         simpleSet(command.aclCategories(), writer);
-        writer.setHeader(0); // Tips.
-        writer.setHeader(0); // Key specifications; the three numbers above say it all.
+        writer.setHeader(0); // no command tips
+        writer.setHeader(0); // no key specs: first key, last key and step suffice
         infos(subcommandsOf(command), writer);
     }
 

@@ -9,8 +9,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages of pub/sub: {@code message channel json}, or {@code pmessage pattern channel json}. All
- * parts are bulk strings, since libraries accept nothing else there.
+ * Writes pub/sub messages: {@code message channel json} or {@code pmessage pattern channel json}.
+ * All elements are bulk strings, because client libraries accept no other type.
  */
 final class ChannelPushFormat implements PushFormat {
     private static final byte[] MESSAGE = "message".getBytes(StandardCharsets.US_ASCII);
@@ -27,19 +27,18 @@ final class ChannelPushFormat implements PushFormat {
         this.channel = channel;
     }
 
-    /** Messages on a channel. */
     static ChannelPushFormat ofChannel(byte[] channel) {
         return new ChannelPushFormat(/* pattern= */ null, channel, EventChannel.fixed(channel));
     }
 
-    /** Messages for a pattern on their channels; errors are on one named like the pattern. */
+    /** Creates the format for a pattern. Errors use the pattern itself as their channel. */
     static ChannelPushFormat ofPattern(byte[] pattern, EventChannel channel) {
         return new ChannelPushFormat(pattern, /* errorChannel= */ pattern, channel);
     }
 
     @Override
     public void event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
-        Frames message = EventJson.ofThread().event(subscriptionId, cursor, event, out);
+        Frames message = EventJsonEncoder.ofThread().event(subscriptionId, cursor, event, out);
         begin(out);
         channel.write(event, out);
         out.bulk(message);
@@ -47,7 +46,7 @@ final class ChannelPushFormat implements PushFormat {
 
     @Override
     public void error(UUID subscriptionId, String text, RespWriter out) {
-        Frames message = EventJson.ofThread().error(subscriptionId, text);
+        Frames message = EventJsonEncoder.ofThread().error(subscriptionId, text);
         begin(out);
         out.bulk(errorChannel);
         out.bulk(message);

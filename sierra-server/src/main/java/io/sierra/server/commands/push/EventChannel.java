@@ -6,22 +6,22 @@ import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The channel of an event. Belongs to one subscription and one thread at a time. */
+/** Writes the channel name for an event. Each instance serves one subscription; not thread-safe. */
 public interface EventChannel {
     /** Writes the channel of {@code event} as a bulk string. */
     void write(EventView event, RespWriter out);
 
-    /** The same channel for all events. */
+    /** Uses the given channel for every event. */
     static EventChannel fixed(byte[] channel) {
         return (_, out) -> out.bulk(channel);
     }
 
-    /** The channel of all events: {@code sierra:all}. */
+    /** Uses {@code sierra:all} for every event. */
     static EventChannel ofEverything() {
         return fixed(ChannelName.ALL.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** A channel for each stream: {@code sierra:stream:<id>}. */
+    /** Uses {@code sierra:stream:<id>} with the event's stream id. */
     static EventChannel ofStreams() {
         byte[] prefix = ChannelName.STREAM.getBytes(StandardCharsets.US_ASCII);
         return (event, out) -> {
@@ -33,7 +33,7 @@ public interface EventChannel {
         };
     }
 
-    /** A channel for each partition: {@code sierra:partition:<id>}. */
+    /** Uses {@code sierra:partition:<id>} with the event's partition id. */
     static EventChannel ofPartitions() {
         return (event, out) -> out.bulk(ChannelName.PARTITION + event.partitionId());
     }

@@ -13,24 +13,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/** Filters events by name and stream id, without making an object. */
+/** Creates allocation-free filters on event names and stream ids. */
 public final class EventMatcher {
     private EventMatcher() {}
 
-    /** Events with the names and the stream prefix that a subscription asked for. */
+    /** Returns the filter for a subscription's NAMES and STREAMPREFIX options. */
     public static EventFilter of(SubscriptionOptions options) {
         return of(options.names(), options.streamPrefix());
     }
 
     /**
-     * Events with one of these names, of streams with this prefix.
-     *
-     * @param names in UTF-8; empty: all
-     * @param streamPrefix in UTF-8; empty: all
+     * Returns a filter on event names and a stream id prefix. Both are UTF-8; empty matches all.
      */
     public static EventFilter of(List<byte[]> names, byte[] streamPrefix) {
         EventFilter streams =
-                streamPrefix.length == 0 ? EventFilter.ALL : new StreamPrefix(streamPrefix);
+                streamPrefix.length == 0 ? EventFilter.ALL : new StreamPrefixFilter(streamPrefix);
         if (names.isEmpty()) {
             return streams;
         }
@@ -40,18 +37,19 @@ public final class EventMatcher {
                 : event -> named.matches(event) && streams.matches(event);
     }
 
-    /** Events of streams whose id matches. */
+    /** Returns a filter for the streams whose id matches a glob. */
     public static EventFilter of(GlobPattern streamIds) {
-        return new StreamGlob(streamIds);
+        return new StreamGlobFilter(streamIds);
     }
 
     /**
-     * The filter of a subscription, without the requests of groups of workers unless it names their
-     * streams: there are up to two for each entry, and they mean nothing to its consumer.
+     * Excludes the {@code $pending-} streams of consumer groups from a subscription's filter,
+     * unless it selects them explicitly. They hold up to two internal events for each delivered
+     * entry.
      */
     public static EventFilter withoutPending(Command.Subscribe command, EventFilter filter) {
         byte[] prefix =
-                filter instanceof StreamGlob glob
+                filter instanceof StreamGlobFilter glob
                         ? glob.pattern.literalStart()
                         : command.options().streamPrefix();
         if (command instanceof Command.SubscribeStreams
@@ -59,16 +57,15 @@ public final class EventMatcher {
             return filter;
         }
         EventFilter pending =
-                new StreamPrefix(PendingStreams.PREFIX.getBytes(StandardCharsets.UTF_8));
+                new StreamPrefixFilter(PendingStreams.PREFIX.getBytes(StandardCharsets.UTF_8));
         return event -> filter.matches(event) && !pending.matches(event);
     }
 
-    /** Streams whose id has this prefix. */
-    private static final class StreamPrefix implements EventFilter {
+    private static final class StreamPrefixFilter implements EventFilter {
         private final byte[] prefix;
         private final ByteBuffer streamId = ByteBuffer.allocate(StreamId.MAX_LENGTH_BYTES);
 
-        StreamPrefix(byte[] prefix) {
+        StreamPrefixFilter(byte[] prefix) {
             this.prefix = prefix;
         }
 
@@ -82,12 +79,11 @@ public final class EventMatcher {
         }
     }
 
-    /** Streams whose id matches a pattern. */
-    private static final class StreamGlob implements EventFilter {
+    private static final class StreamGlobFilter implements EventFilter {
         private final GlobPattern pattern;
         private final ByteBuffer streamId = ByteBuffer.allocate(StreamId.MAX_LENGTH_BYTES);
 
-        StreamGlob(GlobPattern pattern) {
+        StreamGlobFilter(GlobPattern pattern) {
             this.pattern = pattern;
         }
 

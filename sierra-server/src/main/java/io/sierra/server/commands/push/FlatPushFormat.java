@@ -10,8 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * Pushes of a kind that the client names, with everything in them as RESP2 has it: several
- * libraries hand only unknown kinds to their user, and some stumble over a map in a push.
+ * Writes pushes with a client-chosen kind and RESP2-encoded elements. Several libraries pass only
+ * unknown push kinds to the application, and some cannot parse a map in a push.
  *
  * <pre>
  * &gt;4 kind id cursor    event       an array of keys and values, or a bulk string of JSON
@@ -25,7 +25,6 @@ final class FlatPushFormat implements PushFormat {
     private final byte[] kind;
     private final boolean json;
 
-    /** Pushes of this kind, in ASCII. */
     FlatPushFormat(String kind, boolean json) {
         this.kind = kind.getBytes(StandardCharsets.US_ASCII);
         this.json = json;
@@ -33,7 +32,8 @@ final class FlatPushFormat implements PushFormat {
 
     @Override
     public void event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
-        Frames text = json ? EventJson.ofThread().event(subscriptionId, cursor, event, out) : null;
+        Frames text =
+                json ? EventJsonEncoder.ofThread().event(subscriptionId, cursor, event, out) : null;
         RespWriter flat = begin(subscriptionId, out);
         flat.integer(cursor);
         if (text == null) {
@@ -45,23 +45,23 @@ final class FlatPushFormat implements PushFormat {
 
     @Override
     public void caughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
-        positions(PushWords.CAUGHTUP, subscriptionId, positions, out);
+        positions(PushFields.CAUGHTUP, subscriptionId, positions, out);
     }
 
     @Override
     public void heartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
-        positions(PushWords.HEARTBEAT, subscriptionId, positions, out);
+        positions(PushFields.HEARTBEAT, subscriptionId, positions, out);
     }
 
     @Override
     public void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
-        positions(PushWords.ASSIGNED, subscriptionId, positions, out);
+        positions(PushFields.ASSIGNED, subscriptionId, positions, out);
     }
 
     @Override
     public void error(UUID subscriptionId, String text, RespWriter out) {
         RespWriter flat = begin(subscriptionId, out);
-        flat.key(PushWords.ERROR);
+        flat.key(PushFields.ERROR);
         flat.bulk(text);
     }
 
@@ -69,10 +69,10 @@ final class FlatPushFormat implements PushFormat {
             ReplyKey what, UUID subscriptionId, Positions positions, RespWriter out) {
         RespWriter flat = begin(subscriptionId, out);
         flat.key(what);
-        PushWords.positions(positions, flat);
+        PushFields.positions(positions, flat);
     }
 
-    /** Header, kind and id; the writer for the two elements that follow. */
+    /** Writes the header, kind and id, and returns the writer for the remaining two elements. */
     private RespWriter begin(UUID subscriptionId, RespWriter out) {
         out.pushHeader(4);
         RespWriter flat = out.inResp2();

@@ -9,8 +9,8 @@ import io.sierra.storage.read.EventView;
 import java.util.UUID;
 
 /**
- * Pushes as SierraDB's clients know them, and others in the same style. Kinds, ids and keys are
- * simple strings in RESP3.
+ * Writes the default pushes, which SierraDB's clients expect. Kinds, ids and keys are simple
+ * strings in RESP3.
  *
  * <pre>
  * &gt;4 message   id cursor event      a map, or a bulk string of JSON
@@ -31,11 +31,10 @@ public final class NativePushFormat implements PushFormat {
     }
 
     /**
-     * Writes the reply to ESUB or EPSUB, then its confirmation. Nothing may come between the two,
-     * nor the confirmation be sent later: a client library takes it for the reply to its oldest
-     * request, and there is none at that time.
+     * Writes the reply to ESUB or EPSUB, immediately followed by the confirmation push. The push
+     * must not be delayed: a client library would mistake it for the reply to its next request.
      *
-     * @param count subscriptions of the connection, this one included
+     * @param count the number of the connection's subscriptions, including the new one
      */
     public static void confirmation(UUID subscriptionId, long count, RespWriter out) {
         uuid(subscriptionId, out);
@@ -47,7 +46,8 @@ public final class NativePushFormat implements PushFormat {
 
     @Override
     public void event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
-        Frames text = json ? EventJson.ofThread().event(subscriptionId, cursor, event, out) : null;
+        Frames text =
+                json ? EventJsonEncoder.ofThread().event(subscriptionId, cursor, event, out) : null;
         begin(4, MESSAGE, subscriptionId, out);
         out.integer(cursor);
         if (text == null) {
@@ -59,25 +59,25 @@ public final class NativePushFormat implements PushFormat {
 
     @Override
     public void caughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
-        begin(3, PushWords.CAUGHTUP, subscriptionId, out);
-        PushWords.positions(positions, out);
+        begin(3, PushFields.CAUGHTUP, subscriptionId, out);
+        PushFields.positions(positions, out);
     }
 
     @Override
     public void heartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
-        begin(3, PushWords.HEARTBEAT, subscriptionId, out);
-        PushWords.positions(positions, out);
+        begin(3, PushFields.HEARTBEAT, subscriptionId, out);
+        PushFields.positions(positions, out);
     }
 
     @Override
     public void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
-        begin(3, PushWords.ASSIGNED, subscriptionId, out);
-        PushWords.positions(positions, out);
+        begin(3, PushFields.ASSIGNED, subscriptionId, out);
+        PushFields.positions(positions, out);
     }
 
     @Override
     public void error(UUID subscriptionId, String text, RespWriter out) {
-        begin(3, PushWords.ERROR, subscriptionId, out);
+        begin(3, PushFields.ERROR, subscriptionId, out);
         out.bulk(text);
     }
 

@@ -7,34 +7,29 @@ import io.sierra.storage.read.EventView;
 import java.util.UUID;
 
 /**
- * Form of the pushes of a subscription. Each method writes one whole push, which is an array in
- * RESP2. The thread that ends the subscription writes the error, perhaps while another thread
- * writes an event elsewhere.
+ * The wire format of a subscription's pushes. Each method writes one complete push, which is an
+ * array in RESP2. {@link #error} may be called while another thread is writing an event.
  */
 public interface PushFormat {
-    /**
-     * Writes an event.
-     *
-     * @param cursor counts the events of the subscription from 0
-     */
+    /** Writes an event. {@code cursor} numbers the subscription's events from 0. */
     void event(UUID subscriptionId, long cursor, EventView event, RespWriter out);
 
-    /** Writes that all confirmed events have been sent. */
+    /** Writes the notification that all committed events have been sent. */
     void caughtUp(UUID subscriptionId, Positions positions, RespWriter out);
 
-    /** Writes that there was nothing to send for a while. */
+    /** Writes the heartbeat of an idle subscription. */
     void heartbeat(UUID subscriptionId, Positions positions, RespWriter out);
 
-    /** Writes which partitions of its group the subscription has, and where it reads on. */
+    /** Writes a group member's assigned partitions and their start positions. */
     default void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
         throw new UnsupportedOperationException(
                 "consumer group members use a different push format");
     }
 
-    /** Writes that the subscription has ended, because of {@code text}. */
+    /** Writes the error that ends the subscription. */
     void error(UUID subscriptionId, String text, RespWriter out);
 
-    /** The form that ESUB or EPSUB asked for. */
+    /** Returns the format that the options of ESUB or EPSUB select. */
     static PushFormat of(SubscriptionOptions options) {
         String kind = options.pushKind();
         return kind == null
@@ -42,16 +37,12 @@ public interface PushFormat {
                 : new FlatPushFormat(kind, options.json());
     }
 
-    /** The form for SUBSCRIBE: messages on {@code channel}. */
+    /** Returns the format for SUBSCRIBE, which sends messages on {@code channel}. */
     static PushFormat ofChannel(byte[] channel) {
         return ChannelPushFormat.ofChannel(channel);
     }
 
-    /**
-     * The form for PSUBSCRIBE.
-     *
-     * @param channel finds the channel of an event
-     */
+    /** Returns the format for PSUBSCRIBE. {@code channel} names the channel of each event. */
     static PushFormat ofPattern(byte[] pattern, EventChannel channel) {
         return ChannelPushFormat.ofPattern(pattern, channel);
     }

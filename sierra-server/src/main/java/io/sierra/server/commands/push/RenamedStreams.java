@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** Reports the positions of streams under the names that a client knows. */
+/** Restores the client's stream ids in positions, after hidden streams were substituted. */
 public final class RenamedStreams implements PushFormat {
     private final PushFormat format;
     private final Map<StreamId, byte[]> names;
@@ -24,19 +24,19 @@ public final class RenamedStreams implements PushFormat {
         this.names = names;
     }
 
-    /** Wraps {@code format}: streams of {@code made} get their names in {@code asked}. */
-    public static PushFormat of(PushFormat format, Subscribe asked, Subscribe made) {
+    /** Wraps a format to report the streams of {@code actual} under their requested ids. */
+    public static PushFormat of(PushFormat format, Subscribe requested, Subscribe actual) {
         Map<StreamId, byte[]> names = new HashMap<>();
-        if (asked instanceof SubscribeStreams(List<StreamStart> streams, _, _)
-                && made instanceof SubscribeStreams(List<StreamStart> others, _, _)) {
+        if (requested instanceof SubscribeStreams(List<StreamStart> streams, _, _)
+                && actual instanceof SubscribeStreams(List<StreamStart> actualStreams, _, _)) {
             for (int i = 0; i < streams.size(); i++) {
-                names.put(others.get(i).streamId(), streams.get(i).streamId().utf8());
+                names.put(actualStreams.get(i).streamId(), streams.get(i).streamId().utf8());
             }
         }
         return new RenamedStreams(format, names);
     }
 
-    /** The same progress with these names. */
+    /** Returns the progress with the requested stream ids. */
     public Progress renamed(Progress progress) {
         return new Progress(
                 progress.sentEvents(),

@@ -1,4 +1,4 @@
-/** Pushes to subscribers: the choice of their events, and their forms. */
+/** Filters and encodes the events that are pushed to subscribers. Start with {@link PushFormat}. */
 @NullMarked
 package io.sierra.server.commands.push;
 

@@ -24,7 +24,7 @@ public final class AclCommand extends ImmediateCommand {
     private static final int MAX_PASSWORD_BITS = 4096;
     private static final int BITS_PER_DIGIT = 4;
 
-    /** Shows nothing, since there may be passwords. */
+    /** Hides the command from the slow log, because it may contain passwords. */
     @Override
     public int shownElements(Arguments request) {
         return 0;
@@ -51,28 +51,28 @@ public final class AclCommand extends ImmediateCommand {
                     strings(access.accounts().all().stream().map(Account::name).toList(), out);
             case "GETUSER" -> describe(access.accounts().find(request.text(2)), out);
             case "SETUSER" ->
-                    work(
+                    runBlocking(
                             client,
                             () -> {
                                 access.change(request.text(2), rulesIn(request));
                                 return client::replyOk;
                             });
             case "DELUSER" ->
-                    work(
+                    runBlocking(
                             client,
                             () -> {
                                 int deleted = delete(request, access);
                                 return () -> client.reply().integer(deleted);
                             });
             case "LOAD" ->
-                    work(
+                    runBlocking(
                             client,
                             () -> {
                                 access.load();
                                 return client::replyOk;
                             });
             case "SAVE" ->
-                    work(
+                    runBlocking(
                             client,
                             () -> {
                                 access.save();
@@ -156,17 +156,17 @@ public final class AclCommand extends ImmediateCommand {
         return deleted;
     }
 
-    /** A change of users, which returns how to answer. */
-    private interface Change {
-        Runnable make() throws RuleException, IOException;
+    /** Changes users and returns the continuation that writes the reply. */
+    private interface UserUpdate {
+        Runnable run() throws RuleException, IOException;
     }
 
-    /** Makes a change elsewhere, since it waits for password hashes, disks and other nodes. */
-    private static void work(Client client, Change change) {
+    /** Runs a change off the event loop, because it blocks on hashing, disks and other nodes. */
+    private static void runBlocking(Client client, UserUpdate change) {
         client.async()
                 .beginBlocking(() -> {
                     try {
-                        return change.make();
+                        return change.run();
                     } catch (RuleException | IOException | RuntimeException e) {
                         return () -> client.connection().replyError("ERR " + e.getMessage());
                     }

@@ -13,7 +13,7 @@ public final class AuthCommand extends ImmediateCommand {
             "ERR AUTH <password> called without any password configured for the default user. Are"
                     + " you sure your configuration is correct?";
 
-    /** Shows nothing, since there is a password. */
+    /** Hides the command from the slow log, because it contains a password. */
     @Override
     public int shownElements(Arguments request) {
         return 0;
@@ -30,6 +30,6 @@ public final class AuthCommand extends ImmediateCommand {
             throw Words.wrongCount("auth");
         }
         String user = request.count() == 2 ? User.DEFAULT : request.text(1);
-        Login.of(client, user, request.bytes(request.count() - 1), client::replyOk);
+        LoginFlow.of(client, user, request.bytes(request.count() - 1), client::replyOk);
     }
 }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /** {@code CLIENT SETNAME|GETNAME|ID|SETINFO|INFO|LIST|KILL|NO-EVICT|NO-TOUCH}. */
 public final class ClientCommand extends ImmediateCommand {
-    /** Limit of a name, since a list has the names of all clients. */
+    /** Limited because CLIENT LIST returns the names of all clients in one reply. */
     private static final int MAX_NAME_LENGTH = 1024;
 
     @Override
@@ -32,8 +32,8 @@ public final class ClientCommand extends ImmediateCommand {
             case "ID" -> client.reply().integer(client.session().id());
             case "SETINFO" -> setInfo(request, client);
             case "INFO" -> {
-                ClientConnection me = client.connection();
-                client.reply().verbatim(describe(me, subscriptionsOf(me::equals, client)));
+                ClientConnection self = client.connection();
+                client.reply().verbatim(describe(self, subscriptionsOf(self::equals, client)));
             }
             case "LIST" -> list(request, client);
             case "KILL" -> kill(request, client);
@@ -47,7 +47,7 @@ public final class ClientCommand extends ImmediateCommand {
         }
     }
 
-    /** Refuses what cannot be a client's name. */
+    /** Rejects an invalid client name. */
     static void requireName(String name) {
         requireWord("Client names", name);
     }
@@ -95,7 +95,7 @@ public final class ClientCommand extends ImmediateCommand {
                 .verbatim(
                         matching(filter, client)
                                 .sorted(Comparator.comparingLong(c -> c.session().id()))
-                                .map(one -> describe(one, subscriptions))
+                                .map(target -> describe(target, subscriptions))
                                 .collect(Collectors.joining()));
     }
 
@@ -108,7 +108,7 @@ public final class ClientCommand extends ImmediateCommand {
         return filter;
     }
 
-    /** {@code KILL <ip:port>}, or {@code KILL <option> <value> …}, which counts those it ended. */
+    /** {@code KILL <ip:port>}, or {@code KILL <option> <value> …}, which returns a count. */
     private static void kill(Arguments request, Client client) {
         if (request.count() == 3) {
             killByAddress(request.text(2), client);
@@ -118,28 +118,29 @@ public final class ClientCommand extends ImmediateCommand {
         boolean skipsMe = filter.skipsMe(/* otherwise= */ true);
         List<ClientConnection> killed =
                 matching(filter, client)
-                        .filter(one -> !skipsMe || one != client.connection())
+                        .filter(target -> !skipsMe || target != client.connection())
                         .toList();
         client.reply().integer(killed.size());
-        killed.forEach(one -> end(one, client));
+        killed.forEach(target -> end(target, client));
     }
 
     private static void killByAddress(String address, Client client) {
         ClientConnection found =
                 client.frontEnd().connections().values().stream()
-                        .filter(one -> ClientConnection.textOf(one.remoteAddress()).equals(address))
+                        .filter(target ->
+                                ClientConnection.textOf(target.remoteAddress()).equals(address))
                         .findFirst()
                         .orElseThrow(() -> new RefusedException("ERR No such client"));
         client.replyOk();
         end(found, client);
     }
 
-    /** Closes a client; the one that asks still gets its answer. */
-    private static void end(ClientConnection one, Client client) {
-        if (one == client.connection()) {
-            one.closeAfterReplies();
+    /** Closes a connection. A client that kills itself still gets the reply. */
+    private static void end(ClientConnection target, Client client) {
+        if (target == client.connection()) {
+            target.closeAfterReplies();
         } else {
-            one.kill();
+            target.kill();
         }
     }
 
@@ -147,7 +148,7 @@ public final class ClientCommand extends ImmediateCommand {
         return client.frontEnd().connections().values().stream().filter(filter::matches);
     }
 
-    /** Number of subscriptions by client, and of the events that they were sent. */
+    /** Returns each connection's number of subscriptions (count) and of events sent (sum). */
     private static Map<ClientConnection, LongSummaryStatistics> subscriptionsOf(
             Predicate<ClientConnection> isWanted, Client client) {
         return client.commands().subscriptions().values().stream()

@@ -12,9 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Filter of {@code CLIENT KILL} and {@code CLIENT LIST}: {@code ID <id> …}, {@code TYPE <type>},
- * {@code USER <name>}, {@code ADDR <ip:port>}, {@code LADDR <ip:port>}, {@code MAXAGE <seconds>}
- * and {@code SKIPME yes|no}, in any order; all that are given must hold.
+ * Parses the filters of {@code CLIENT KILL} and {@code CLIENT LIST}: {@code ID <id> …}, {@code TYPE
+ * <type>}, {@code USER <name>}, {@code ADDR <ip:port>}, {@code LADDR <ip:port>}, {@code MAXAGE
+ * <seconds>} and {@code SKIPME yes|no}. A client must match all given filters.
  */
 final class ClientFilter {
     private static final String SYNTAX = "ERR syntax error";
@@ -25,33 +25,33 @@ final class ClientFilter {
     private @Nullable Boolean skipsMe;
     private @Nullable String problem;
 
-    /** Reads the request from its third word on. */
+    /** Parses the arguments after the subcommand. */
     ClientFilter(Arguments request, Accounts accounts) {
         this.request = request;
         this.accounts = accounts;
         int next = 2;
         while (next < request.count() && problem == null) {
-            next = next + 1 < request.count() ? take(next) : refuse(SYNTAX);
+            next = next + 1 < request.count() ? take(next) : reject(SYNTAX);
         }
     }
 
-    /** Text of an error if the request cannot be understood. */
+    /** Returns the error text if the filters are invalid, or else null. */
     @Nullable String problem() {
         return problem;
     }
 
-    /** Whether a client matches; {@code SKIPME} is ignored here. */
+    /** Returns true if a client matches all filters except {@code SKIPME}. */
     boolean matches(ClientConnection client) {
         return conditions.stream().allMatch(condition -> condition.test(client));
     }
 
-    /** Whether the client that asks is left out. */
+    /** Returns the value of {@code SKIPME}, or {@code otherwise} if it was not given. */
     boolean skipsMe(boolean otherwise) {
         Boolean given = skipsMe;
         return given == null ? otherwise : given;
     }
 
-    /** Takes an option and its value; returns the index after them. */
+    /** Parses an option and its value, and returns the index of the next option. */
     private int take(int option) {
         String value = request.text(option + 1);
         switch (request.text(option).toUpperCase(Locale.ROOT)) {
@@ -66,7 +66,7 @@ final class ClientFilter {
                     conditions.add(c -> ClientConnection.textOf(c.localAddress()).equals(value));
             case "MAXAGE" -> takeAge(value);
             case "SKIPME" -> takeSkipMe(value.toLowerCase(Locale.ROOT));
-            default -> refuse(SYNTAX);
+            default -> reject(SYNTAX);
         }
         return option + 2;
     }
@@ -79,7 +79,7 @@ final class ClientFilter {
             next++;
         }
         if (ids.isEmpty() || ids.contains(0L)) {
-            refuse("ERR client-id should be greater than 0");
+            reject("ERR client-id should be greater than 0");
         }
         conditions.add(client -> ids.contains(client.session().id()));
         return next;
@@ -90,13 +90,13 @@ final class ClientFilter {
             case "normal" -> conditions.add(client -> !client.session().listens());
             case "pubsub" -> conditions.add(client -> client.session().listens());
             case "master", "replica", "slave" -> conditions.add(_ -> false);
-            default -> refuse("ERR Unknown client type '" + type + "'");
+            default -> reject("ERR Unknown client type '" + type + "'");
         }
     }
 
     private void takeUser(String name) {
         if (accounts.find(name) == null) {
-            refuse("ERR No such user '" + name + "'");
+            reject("ERR No such user '" + name + "'");
         }
         conditions.add(client -> client.access().userName().equals(name));
     }
@@ -106,7 +106,7 @@ final class ClientFilter {
             long age = Long.parseLong(seconds);
             conditions.add(client -> client.session().ageSeconds() >= age);
         } else {
-            refuse("ERR maxage is not an integer or out of range");
+            reject("ERR maxage is not an integer or out of range");
         }
     }
 
@@ -114,11 +114,11 @@ final class ClientFilter {
         switch (answer) {
             case "yes" -> skipsMe = true;
             case "no" -> skipsMe = false;
-            default -> refuse(SYNTAX);
+            default -> reject(SYNTAX);
         }
     }
 
-    private int refuse(String text) {
+    private int reject(String text) {
         problem = text;
         return request.count();
     }

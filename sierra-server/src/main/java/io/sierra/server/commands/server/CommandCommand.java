@@ -9,10 +9,7 @@ import io.sierra.server.resp.Arguments;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * {@code COMMAND [COUNT|LIST|INFO|DOCS|GETKEYS]}, by which command lines complete and explain
- * commands.
- */
+/** {@code COMMAND [COUNT|LIST|INFO|DOCS|GETKEYS]}: metadata for shell completion and help. */
 public final class CommandCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {
@@ -31,17 +28,17 @@ public final class CommandCommand extends ImmediateCommand {
         }
     }
 
-    private static void getKeys(Arguments asked, Client client) {
-        CommandEntry command = client.commands().find(asked.bytes(0));
+    private static void getKeys(Arguments inner, Client client) {
+        CommandEntry command = client.commands().find(inner.bytes(0));
         if (command == null) {
             throw new RefusedException("ERR Invalid command specified");
         }
-        if (!command.acceptsCount(asked)) {
+        if (!command.acceptsCount(inner)) {
             throw new RefusedException("ERR Invalid number of arguments specified for command");
         }
         List<byte[]> keys =
                 client.commands()
-                        .keysIn(command, asked, client)
+                        .keysIn(command, inner, client)
                         .orElseThrow(() ->
                                 new RefusedException(
                                         "ERR Invalid arguments specified for command"));

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code CONFIG GET|SET|RESETSTAT}: the server's settings, and the few that libraries and tools ask
- * Redis for. Those of the slow log can be set, until the next start of the server.
+ * {@code CONFIG GET|SET|RESETSTAT}. GET returns the server's settings, and the few Redis settings
+ * that libraries and tools query. SET changes only the slow log's settings, until the next restart.
  */
 public final class ConfigCommand extends ImmediateCommand {
     private static final String SLOWER_THAN = "slowlog-log-slower-than";
@@ -58,7 +58,7 @@ public final class ConfigCommand extends ImmediateCommand {
         });
     }
 
-    /** Changes all of the settings or, if one cannot be set, none. */
+    /** Applies all settings in the request, or none if any is invalid. */
     private static void set(Arguments request, Client client) {
         Map<String, Long> values = new LinkedHashMap<>();
         for (int i = 2; i < request.count(); i += 2) {
@@ -81,22 +81,22 @@ public final class ConfigCommand extends ImmediateCommand {
     }
 
     private static @Nullable String problemWith(String name, String value, String asWritten) {
-        long least = name.equals(SLOWER_THAN) ? -1 : 0;
-        long most = name.equals(SLOWER_THAN) ? MAX_MICROS : SlowLog.MAX_LENGTH;
+        long min = name.equals(SLOWER_THAN) ? -1 : 0;
+        long max = name.equals(SLOWER_THAN) ? MAX_MICROS : SlowLog.MAX_LENGTH;
         if (!isSetting(name) || value.isEmpty()) {
             return "ERR Unknown option or number of arguments for CONFIG SET - '" + asWritten + "'";
         }
         boolean fits =
                 value.matches("-?\\d{1,18}")
-                        && Long.parseLong(value) >= least
-                        && Long.parseLong(value) <= most;
+                        && Long.parseLong(value) >= min
+                        && Long.parseLong(value) <= max;
         return fits
                 ? null
                 : "ERR CONFIG SET failed (possibly related to argument '%s') - argument must be between %d and %d inclusive"
-                        .formatted(asWritten, least, most);
+                        .formatted(asWritten, min, max);
     }
 
-    /** Counts up to the value of a setting not known here, which may be {@code requirepass}. */
+    /** Redacts from the value of the first unknown setting, which may be {@code requirepass}. */
     @Override
     public int shownElements(Arguments request) {
         if (!request.is(1, "SET")) {

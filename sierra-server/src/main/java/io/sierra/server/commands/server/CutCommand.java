@@ -19,11 +19,12 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * {@code ECUT}: the ends of all partitions at one instant, for a backup; and {@code ECUT DONE},
- * which reports that the backup is complete. {@code ECUT GONE} tells it what has expired.
+ * Supports backups. {@code ECUT} returns a consistent snapshot of all partitions' watermarks,
+ * {@code ECUT GONE} lists the expired events in a range, and {@code ECUT DONE} records a completed
+ * backup.
  */
 public final class CutCommand extends ImmediateCommand {
-    private static final String NOT_ALL =
+    private static final String NO_PERMISSION =
             "NOPERM a backup needs permission to read all streams: grant ~* and, for $users,"
                     + " +acl|setuser";
 
@@ -31,16 +32,16 @@ public final class CutCommand extends ImmediateCommand {
     protected void answer(Arguments request, Client client) {
         User limits = client.access().limits();
         boolean isDone = request.count() == 2 && request.is(1, "DONE");
-        boolean isGone = request.count() == 5 && request.is(1, "GONE");
-        if (request.count() > 1 && !isDone && !isGone) {
+        boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
+        if (request.count() > 1 && !isDone && !listsExpired) {
             throw new RefusedException(
                     "ERR syntax error, expected ECUT [DONE], or ECUT GONE <partition> <start>"
                             + " <end>");
         }
         if (limits != null && !limits.seesWholeStore()) {
-            throw new RefusedException(NOT_ALL);
+            throw new RefusedException(NO_PERMISSION);
         }
-        if (isGone) {
+        if (listsExpired) {
             int partitionId =
                     (int)
                             number(
@@ -50,9 +51,10 @@ public final class CutCommand extends ImmediateCommand {
                                     client.node().partitioning().partitionCount() - 1);
             long first = number(request, 3, "start", Long.MAX_VALUE);
             long end = number(request, 4, "end", Long.MAX_VALUE);
-            client.async().beginBlocking(() -> findGone(client, partitionId, first, end));
+            client.async().beginBlocking(() -> findExpired(client, partitionId, first, end));
         } else {
-            client.async().beginBlocking(() -> isDone ? note(client) : find(client));
+            client.async()
+                    .beginBlocking(() -> isDone ? recordBackup(client) : takeSnapshot(client));
         }
     }
 
@@ -63,34 +65,34 @@ public final class CutCommand extends ImmediateCommand {
                 return number;
             }
         } catch (NumberFormatException _) {
-            // The exception below covers this too.
+            // Reported by the exception below.
         }
         throw new RefusedException(
                 "INVALIDARG %s must be a number from 0 to %d".formatted(name, max));
     }
 
-    /** Finds what has expired, as far as this node knows the partition to be confirmed. */
-    private static Runnable findGone(Client client, int partitionId, long first, long end) {
+    /** Finds the expired events in a range, up to this node's watermark. */
+    private static Runnable findExpired(Client client, int partitionId, long first, long end) {
         try {
             EventReader reader = client.node().reader();
             long known = Math.min(end, reader.watermark(partitionId));
-            ExpiredRange gone = reader.expiredRange(partitionId, first, known);
-            return () -> write(gone, client.reply());
+            ExpiredRange expired = reader.expiredRange(partitionId, first, known);
+            return () -> write(expired, client.reply());
         } catch (IOException | RuntimeException e) {
             String problem = "TRYAGAIN " + e.getMessage();
             return () -> client.connection().replyError(problem);
         }
     }
 
-    private static void write(ExpiredRange gone, RespWriter out) {
+    private static void write(ExpiredRange expired, RespWriter out) {
         out.mapHeader(3);
         out.bulk("end");
-        out.integer(gone.endSequence());
+        out.integer(expired.endSequence());
         out.bulk("lost");
-        out.integer(gone.lostSequence());
+        out.integer(expired.lostSequence());
         out.bulk("last_versions");
-        out.arrayHeader(gone.lastVersions().size());
-        for (ExpiredRange.LastVersion last : gone.lastVersions()) {
+        out.arrayHeader(expired.lastVersions().size());
+        for (ExpiredRange.LastVersion last : expired.lastVersions()) {
             out.mapHeader(3);
             out.bulk("sequence");
             out.integer(last.sequence());
@@ -101,19 +103,19 @@ public final class CutCommand extends ImmediateCommand {
         }
     }
 
-    /** Finds the cut, for which it asks other nodes. */
-    private static Runnable find(Client client) {
+    /** Takes the snapshot, which involves other nodes. */
+    private static Runnable takeSnapshot(Client client) {
         try {
-            ConsistentSnapshot cut = client.node().consistentSnapshot();
-            return () -> write(cut, client);
+            ConsistentSnapshot snapshot = client.node().consistentSnapshot();
+            return () -> write(snapshot, client);
         } catch (IOException | RuntimeException e) {
             String problem = "TRYAGAIN " + e.getMessage();
             return () -> client.connection().replyError(problem);
         }
     }
 
-    /** Notes the backup beside the store, so that it is known after the next start too. */
-    private static Runnable note(Client client) {
+    /** Records the backup time in the data directory, so that it survives a restart. */
+    private static Runnable recordBackup(Client client) {
         try {
             LastBackup.note(Path.of(client.node().status().directory()), Instant.now());
             return client::replyOk;
@@ -126,29 +128,29 @@ public final class CutCommand extends ImmediateCommand {
     }
 
     /**
-     * Writes the cut. The id has another name if the store has features that a copy of its events
-     * needs too: programs that do not know it then make no backup, instead of an incomplete one.
+     * Writes the snapshot. If the backup needs store features, the id field has another name, so
+     * that older tools fail instead of making an incomplete backup.
      */
-    private static void write(ConsistentSnapshot cut, Client client) {
+    private static void write(ConsistentSnapshot snapshot, Client client) {
         RespWriter out = client.reply();
-        Set<String> features = new TreeSet<>(cut.features());
+        Set<String> features = new TreeSet<>(snapshot.features());
         features.removeAll(Features.UNLISTED);
         out.mapHeader(features.isEmpty() ? 5 : 6);
         out.bulk(features.isEmpty() ? "store_id" : "store");
-        out.bulk(cut.storeId().toString());
+        out.bulk(snapshot.storeId().toString());
         if (!features.isEmpty()) {
             out.bulk("features");
             out.arrayHeader(features.size());
             features.forEach(out::bulk);
         }
         out.bulk("segment_size_bytes");
-        out.integer(cut.segmentSizeBytes());
+        out.integer(snapshot.segmentSizeBytes());
         out.bulk("num_buckets");
         out.integer(client.node().partitioning().bucketCount());
         out.bulk("one_instant");
-        out.bool(cut.isOfOneInstant());
+        out.bool(snapshot.isOfOneInstant());
         out.bulk("ends");
-        out.arrayHeader(cut.ends().size());
-        cut.ends().forEach(out::integer);
+        out.arrayHeader(snapshot.ends().size());
+        snapshot.ends().forEach(out::integer);
     }
 }

@@ -5,7 +5,7 @@ import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 
-/** {@code DISCARD}: forgets a transaction. */
+/** {@code DISCARD}: aborts a transaction. */
 public final class DiscardCommand extends ImmediateCommand {
     @Override
     public boolean isNeverQueued() {

@@ -6,7 +6,7 @@ import io.sierra.server.commands.Transaction;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 
-/** {@code EXEC}: carries out the commands since MULTI. */
+/** {@code EXEC}: executes the commands queued since MULTI. */
 public final class ExecCommand implements ServerCommand {
     @Override
     public boolean isNeverQueued() {

@@ -12,14 +12,14 @@ import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
-/** {@code HELLO [2|3] [AUTH user password] [SETNAME name]}. A refused one changes nothing. */
+/** {@code HELLO [2|3] [AUTH user password] [SETNAME name]}. A rejected HELLO changes nothing. */
 public final class HelloCommand extends ImmediateCommand {
     @Override
     public String insteadInTransaction() {
-        return ""; // it would change the protocol in the middle of the array
+        return ""; // HELLO could change the protocol in the middle of EXEC's reply
     }
 
-    /** Shows nothing, since there is a password. */
+    /** Hides the command from the slow log, because it may contain a password. */
     @Override
     public int shownElements(Arguments request) {
         return 0;
@@ -29,7 +29,7 @@ public final class HelloCommand extends ImmediateCommand {
     protected void answer(Arguments request, Client client) {
         if (request.count() == 1) {
             requireLogin(client);
-            introduce(client);
+            writeReply(client);
             return;
         }
         RespVersion version = versionOf(request);
@@ -48,19 +48,19 @@ public final class HelloCommand extends ImmediateCommand {
                         "ERR Syntax error in HELLO option '" + request.text(i) + "'");
             }
         }
-        boolean follows =
+        boolean hasSubscriptions =
                 ClientSubscriptions.of(client).count() > 0 || ClientChannels.of(client).count() > 0;
-        if (follows && version != client.session().version()) {
+        if (hasSubscriptions && version != client.session().version()) {
             throw new RefusedException(
                     "ERR the protocol cannot be changed while there are subscriptions");
         }
         String newName = name;
-        Runnable rest = () -> agree(client, version, newName);
+        Runnable afterLogin = () -> applyAndReply(client, version, newName);
         if (user > 0) {
-            Login.of(client, request.text(user), request.bytes(user + 1), rest);
+            LoginFlow.of(client, request.text(user), request.bytes(user + 1), afterLogin);
         } else {
             requireLogin(client);
-            rest.run();
+            afterLogin.run();
         }
     }
 
@@ -82,16 +82,16 @@ public final class HelloCommand extends ImmediateCommand {
         };
     }
 
-    private static void agree(Client client, RespVersion version, @Nullable String name) {
+    private static void applyAndReply(Client client, RespVersion version, @Nullable String name) {
         client.session().negotiate(version);
         if (name != null) {
             client.session().name(name);
         }
-        introduce(client);
+        writeReply(client);
     }
 
-    /** Writes the reply. Its keys are bulk strings, since redis-cli ends itself at others. */
-    private static void introduce(Client client) {
+    /** Writes the reply. The keys are bulk strings, because redis-cli aborts on other types. */
+    private static void writeReply(Client client) {
         Session session = client.session();
         RespWriter out = client.reply();
         int node = client.node().index();

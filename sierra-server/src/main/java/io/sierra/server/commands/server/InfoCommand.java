@@ -8,9 +8,9 @@ import io.sierra.server.resp.RespWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code INFO [section …]}, and {@code INFO CACHE} as SierraDB has it. */
+/** {@code INFO [section …]}, and {@code INFO CACHE} for compatibility with the Rust server. */
 public final class InfoCommand extends ImmediateCommand {
-    /** SierraDB reads through a cache of blocks of this size. */
+    /** The block size of the Rust server's read cache. */
     private static final int BLOCK_SIZE_BYTES = 65_536;
 
     @Override
@@ -35,7 +35,7 @@ public final class InfoCommand extends ImmediateCommand {
         }
     }
 
-    /** Writes zeros for tools that read this: the kernel caches, so there is nothing to count. */
+    /** Writes zeros, for tools that expect this reply. This server uses only the page cache. */
     private static void cache(RespWriter out) {
         out.mapHeader(8);
         entry("hits", 0, out);

@@ -12,10 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/**
- * {@code LATENCY HISTOGRAM}, and Redis's answers to the other subcommands while its latency monitor
- * is off: there is none here.
- */
+/** {@code LATENCY HISTOGRAM}. Other subcommands act as if Redis's latency monitor were disabled. */
 public final class LatencyCommand extends ImmediateCommand {
     private static final String NO_MONITOR =
             "ERR the latency monitor is not supported: use SLOWLOG GET for slow commands, and"
@@ -32,7 +29,7 @@ public final class LatencyCommand extends ImmediateCommand {
         }
     }
 
-    /** {@code HISTOGRAM [command …]}: times of all called commands, or of the named ones. */
+    /** {@code HISTOGRAM [command …]}: latencies of the named commands, or of all used commands. */
     private static void histogram(Arguments request, Client client) {
         Map<String, CommandLatencies> wanted =
                 new TreeMap<>(client.frontEnd().metrics().latencies());

@@ -4,7 +4,7 @@ import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.resp.Arguments;
 
-/** {@code MODULE LIST}: there are none. */
+/** {@code MODULE LIST}: always returns an empty list. */
 public final class ModuleCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {

@@ -5,7 +5,7 @@ import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 
-/** Commands of Redis Cluster, which does not exist here: {@code CLUSTER} and the like. */
+/** Rejects Redis Cluster commands such as {@code CLUSTER}, which this server does not support. */
 public final class NoClusterCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {

@@ -7,7 +7,7 @@ import io.sierra.server.commands.follow.ClientChannels;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 
-/** {@code PING [text]}, where a connection does not answer by itself. */
+/** {@code PING [text]}, for the cases that the connection's fast path does not handle. */
 public final class PingCommand extends ImmediateCommand {
     @Override
     public boolean goesWithMessages() {
@@ -20,8 +20,7 @@ public final class PingCommand extends ImmediateCommand {
             throw Words.wrongCount("ping");
         }
         RespWriter out = client.reply();
-        if (ClientChannels.of(client)
-                .isRestricted()) { // libraries expect nothing but an array there
+        if (ClientChannels.of(client).isRestricted()) { // subscriber mode needs an array
             out.arrayHeader(2);
             out.bulk("pong");
             out.bulk(request.count() == 1 ? new byte[] {} : request.bytes(1));

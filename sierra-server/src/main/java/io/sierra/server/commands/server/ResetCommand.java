@@ -6,7 +6,7 @@ import io.sierra.server.commands.follow.ClientChannels;
 import io.sierra.server.commands.follow.ClientSubscriptions;
 import io.sierra.server.resp.Arguments;
 
-/** {@code RESET}: makes the connection as good as new. */
+/** {@code RESET}: restores the connection's initial state. */
 public final class ResetCommand extends ImmediateCommand {
     @Override
     public boolean isNeverQueued() {

@@ -6,7 +6,7 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import java.io.IOException;
 
-/** {@code ERESIZE N}: sets the number of nodes that the cluster is to have. */
+/** {@code ERESIZE N}: sets the target number of nodes in the cluster. */
 public final class ResizeCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {
@@ -18,7 +18,7 @@ public final class ResizeCommand extends ImmediateCommand {
         client.async().beginBlocking(() -> resize(count, client));
     }
 
-    /** Writes the number to the disk, and may wait for that. */
+    /** Persists the new node count, which blocks. */
     private static Runnable resize(int count, Client client) {
         try {
             client.node().resize(count);

@@ -5,7 +5,7 @@ import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 
-/** {@code ROLE}: clients may write to every node. */
+/** {@code ROLE}: always reports "master", because every node accepts writes. */
 public final class RoleCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {

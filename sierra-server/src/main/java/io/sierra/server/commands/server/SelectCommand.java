@@ -5,9 +5,9 @@ import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 
-/** {@code SELECT 0}: there is one database. */
+/** {@code SELECT 0}: accepts only database 0. */
 public final class SelectCommand extends ImmediateCommand {
-    /** StackExchange.Redis sends a SELECT after each command that it does not know. */
+    /** Must not stall pipelines: StackExchange.Redis sends SELECT after each unknown command. */
     @Override
     public boolean mayBeOvertaken() {
         return true;

@@ -27,7 +27,7 @@ public final class SlowLogCommand extends ImmediateCommand {
         }
     }
 
-    /** {@code GET [count]}, where -1 is all. */
+    /** {@code GET [count]}, where a count of -1 returns all entries. */
     private static void get(Arguments request, SlowLog log, Client client) {
         if (request.count() > 2 && !request.text(2).matches("-1|\\d{1,18}")) {
             throw new RefusedException("ERR count should be greater than or equal to -1");
@@ -44,7 +44,7 @@ public final class SlowLogCommand extends ImmediateCommand {
             out.integer(entry.id());
             out.integer(entry.seconds());
             out.integer(entry.micros());
-            Arguments shown = shownOf(Arguments.of(entry.arguments()), client);
+            Arguments shown = redact(Arguments.of(entry.arguments()), client);
             out.arrayHeader(shown.count());
             for (int i = 0; i < shown.count(); i++) {
                 out.bulk(shown.bytes(i));
@@ -54,8 +54,8 @@ public final class SlowLogCommand extends ImmediateCommand {
         }
     }
 
-    /** A command with its arguments if the client may see all the streams that it is about. */
-    private static Arguments shownOf(Arguments request, Client client) {
+    /** Redacts a logged command's arguments unless the client may read all of its streams. */
+    private static Arguments redact(Arguments request, Client client) {
         CommandEntry command = client.commands().find(request.bytes(0));
         boolean isShown =
                 request.count() == 1

@@ -7,7 +7,7 @@ import io.sierra.server.resp.RespWriter;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
-/** {@code TIME}: seconds and microseconds since 1970. */
+/** {@code TIME}: returns the Unix time as seconds and microseconds. */
 public final class TimeCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {

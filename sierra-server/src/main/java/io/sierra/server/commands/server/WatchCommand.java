@@ -5,7 +5,7 @@ import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 
-/** {@code WATCH}, in place of which events have expected versions. */
+/** {@code WATCH}: always rejected. Clients use expected versions instead. */
 public final class WatchCommand extends ImmediateCommand {
     @Override
     public boolean isNeverQueued() {

@@ -1,4 +1,7 @@
-/** Commands about the server, the connection and transactions. */
+/**
+ * Redis-compatible commands for administration, connections and transactions. Each class handles
+ * one command, and most extend {@link io.sierra.server.commands.ImmediateCommand}.
+ */
 @NullMarked
 package io.sierra.server.commands.server;
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Events of parsed appends; the recorded vectors have refusals, too. */
+/** Tests the parsing of EAPPEND and EMAPPEND. WireVectorTest covers further errors. */
 class AppendCommandTest {
     private static final String SOME_UUID = "550e8400-e29b-41d4-a716-446655440000";
     private static final UUID UUID_VALUE = UUID.fromString(SOME_UUID);
@@ -49,7 +49,7 @@ class AppendCommandTest {
     }
 
     @Test
-    void append_optionsInAnyOrderAndCase_areAllTaken() {
+    void append_optionsInAnyOrderAndCase_areParsed() {
         Append append =
                 (Append)
                         command(
@@ -68,7 +68,7 @@ class AppendCommandTest {
     }
 
     @Test
-    void append_thirdValue_isThePayloadAndOptionsFollow() {
+    void append_positionalPayload_canBeFollowedByOptions() {
         Append append = (Append) command("EAPPEND s E {\"a\":1} METADATA m");
 
         assertThat(text(append.event().payload())).isEqualTo("{\"a\":1}");
@@ -76,7 +76,7 @@ class AppendCommandTest {
     }
 
     @Test
-    void append_fourValues_refusalShowsTheForm() {
+    void append_tooManyArguments_errorShowsTheSyntax() {
         assertThat(refusal("EAPPEND orders order-456 OrderCreated {}"))
                 .startsWith(
                         "too many values: the form is EAPPEND <stream_id> <event_name> [PAYLOAD")
@@ -91,7 +91,7 @@ class AppendCommandTest {
         "007, 7",
         TOO_LARGE + ',' + TOO_LARGE
     })
-    void append_expectedVersion_isTaken(String word, String meaning) {
+    void append_expectedVersion_isParsed(String word, String meaning) {
         Append append = (Append) command("EAPPEND s E EXPECTED_VERSION " + word);
 
         assertThat(append.event().expectedVersion()).hasToString(meaning);
@@ -104,7 +104,7 @@ class AppendCommandTest {
         "2024-05-06T07:08:09.5+02:00, 1714972089500",
         "2024-05-06, 1714953600000"
     })
-    void append_timestamp_isReadAsInScans(String time, long millis) {
+    void append_timestamp_acceptsTheSameFormatsAsScans(String time, long millis) {
         assertThat(((Append) command("EAPPEND s E TIMESTAMP " + time)).event().timestampMillis())
                 .isEqualTo(millis);
         assertThat(ScanCommandTest.stream("ESCAN s - + FROMTIME " + time).scan().range())
@@ -125,7 +125,7 @@ class AppendCommandTest {
         "9999-12-31, 9999-12-31",
         "1969-12-31T23:59:59Z, 1969-12-31T23:59:59Z"
     })
-    void append_timestamp_isOneThatEventsCanHave(String time, String shown) {
+    void append_timestampOutOfRange_isRejected(String time, String shown) {
         assertThat(refusal("EAPPEND s E TIMESTAMP " + time))
                 .isEqualTo("TIMESTAMP must be between 1970 and 2262, not " + shown);
         assertThat(ScanCommandTest.stream("ESCAN s - + TOTIME " + time)).isNotNull();
@@ -165,7 +165,7 @@ class AppendCommandTest {
     }
 
     @Test
-    void appendMany_streamNamedLikeAnOption_isTakenInFirstPlaceOnly() {
+    void appendMany_streamNamedLikeAnOption_isAcceptedOnlyFirst() {
         assertThat(command("EMAPPEND " + SOME_UUID + " PAYLOAD E")).isInstanceOf(AppendMany.class);
         assertThat(refusal("EMAPPEND " + SOME_UUID + " s E payload"))
                 .isEqualTo("unexpected end of input: expected data after PAYLOAD");
@@ -180,35 +180,36 @@ class AppendCommandTest {
         "TIMESTAMPS 5 s2 E, TIMESTAMP",
         "PARTITION_KY 550e8400-e29b-41d4-a716-446655440000, PARTITION_KEY"
     })
-    void appendMany_misspeltOption_isNoStream(String options, String meant) {
+    void appendMany_misspeltOption_isRejectedWithAHint(String options, String intended) {
         assertThat(refusal("EMAPPEND " + SOME_UUID + " s E " + options))
-                .startsWith("did you mean " + meant + " instead of '");
+                .startsWith("did you mean " + intended + " instead of '");
         assertThat(refusal("EMAPPEND " + SOME_UUID + " s E s2 E " + options))
-                .startsWith("did you mean " + meant + " instead of '");
+                .startsWith("did you mean " + intended + " instead of '");
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "s E payloads x", // a name as others
+                "s E payloads x", // lower case, so an ordinary stream id
                 "s E Payloads x",
-                "s E EVENTS-ID 550e8400-e29b-41d4-a716-446655440000", // two slips away
-                "s E TIMESTAMPS Placed", // no value of that option
+                "s E EVENTS-ID 550e8400-e29b-41d4-a716-446655440000", // two typos away from an
+                // option
+                "s E TIMESTAMPS Placed", // not a valid value for that option
                 "s E EVENT_IDS Placed PAYLOAD x",
                 "s E EXPECTED_VERSIONS größe",
-                "s E PAYLOADS x", // anything may be a name, and a payload
+                "s E PAYLOADS x", // PAYLOAD is not checked for typos
                 "s E METADATE 客户",
                 "s E ORDER-1 x",
                 "s PAYLOADS",
                 "s E PAYLOAD PAYLOADS",
-                "PAYLOADS E s E" // nothing but a stream can stand there
+                "PAYLOADS E s E" // only a stream id can come first
             })
-    void appendMany_otherWords_areStreamsNamesAndData(String events) {
+    void appendMany_argumentsThatOnlyResembleOptions_areAccepted(String events) {
         assertThat(command("EMAPPEND " + SOME_UUID + " " + events)).isInstanceOf(AppendMany.class);
     }
 
     @Test
-    void idsLikeOptions_areStreamsEverywhere() {
+    void idsLikeOptionsSetting_exemptsStreamIdsFromTypoDetection() {
         WordOptions options = new WordOptions(false, Set.of("TIMESTAMPS"), () -> KeyRule.TAG);
         String events = "EMAPPEND " + SOME_UUID + " s E TIMESTAMPS 5 PAYLOAD x";
 
@@ -223,7 +224,7 @@ class AppendCommandTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " EXPECTED_VERSION any", " EXPECTED_VERSION exists"})
-    void strictVersioning_needsAnExpectation(String option) {
+    void strictVersioning_rejectsAnyAndExists(String option) {
         String word = option.endsWith("exists") ? "exists" : "any";
         String expected = "strict versioning mode rejects EXPECTED_VERSION " + word;
 
@@ -242,7 +243,7 @@ class AppendCommandTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"empty", "0"})
-    void strictVersioning_takesExactExpectations(String word) {
+    void strictVersioning_acceptsEmptyAndExactVersions(String word) {
         assertThat(command(Requests.words("EAPPEND s E EXPECTED_VERSION " + word, STRICT)))
                 .isInstanceOf(Append.class);
     }

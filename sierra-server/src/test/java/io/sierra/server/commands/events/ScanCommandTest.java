@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Ranges and options of parsed scans; the recorded vectors have refusals, too. */
+/** Tests the parsing of ESCAN, EPSCAN and ESVER. WireVectorTest covers further errors. */
 class ScanCommandTest {
     private static final String SOME_UUID = "550e8400-e29b-41d4-a716-446655440000";
     private static final PartitionKey SOME_KEY = PartitionKey.of(UUID.fromString(SOME_UUID));
@@ -26,7 +26,7 @@ class ScanCommandTest {
     private static final StreamId STREAM = StreamId.of("s");
 
     @Test
-    void scans_rangesAndCounts() {
+    void rangeAndCount_areParsed() {
         PartitionKey key = STREAM.defaultPartitionKey();
 
         assertThat(stream("ESCAN s - +"))
@@ -43,7 +43,7 @@ class ScanCommandTest {
                                 forwards(0, Long.MAX_VALUE, 100)));
     }
 
-    /** Two numbers need REV to go backwards; a range after the last one wanted is empty. */
+    /** Two numeric bounds scan backwards only with REV. */
     @ParameterizedTest
     @CsvSource({
         "+ -, 0, 9223372036854775807",
@@ -53,7 +53,7 @@ class ScanCommandTest {
         "+ - rev, 0, 9223372036854775807",
         "5 9 REV, 9, 5"
     })
-    void scans_backwards(String range, long first, long last) {
+    void backwardRanges_areParsed(String range, long first, long last) {
         ScanRange backwards = new ScanRange(first, last, /* isBackwards= */ true);
 
         assertThat(stream("ESCAN s " + range))
@@ -61,11 +61,12 @@ class ScanCommandTest {
                         new ScanStream(
                                 STREAM,
                                 STREAM.defaultPartitionKey(),
-                                new Scan(backwards, 100, Scan.WHOLE)));
+                                new ScanRequest(backwards, 100, ScanRequest.WHOLE)));
         assertThat(partition("EPSCAN 1 " + range + " COUNT 3"))
                 .isEqualTo(
                         new ScanPartition(
-                                new PartitionSelector.ById(1), new Scan(backwards, 3, Scan.WHOLE)));
+                                new PartitionSelector.ById(1),
+                                new ScanRequest(backwards, 3, ScanRequest.WHOLE)));
     }
 
     @ParameterizedTest
@@ -76,20 +77,20 @@ class ScanCommandTest {
         "FROMTIME 1970-01-01T01:00+01:00 TOTIME 1970-01-01T00:00:00.5Z, 0, 500",
         "FROMTIME 1969-12-31, 0, 9223372036854775807"
     })
-    void scans_times(String options, long from, long to) {
+    void timeFilters_areParsed(String options, long from, long to) {
         ScanRange times =
                 new ScanRange(
                         0, Long.MAX_VALUE, /* isBackwards= */ false, new EventSelection(from, to));
 
         assertThat(partition("EPSCAN 1 - + " + options).scan())
-                .isEqualTo(new Scan(times, 100, Scan.WHOLE));
+                .isEqualTo(new ScanRequest(times, 100, ScanRequest.WHOLE));
         assertThat(stream("ESCAN s - + COUNT 1 " + options).scan())
-                .isEqualTo(new Scan(times, 1, Scan.WHOLE));
+                .isEqualTo(new ScanRequest(times, 1, ScanRequest.WHOLE));
     }
 
     @Test
-    void scans_namesAndPreview() {
-        Scan scan = partition("EPSCAN 1 + - NAMES 2 A B COUNT 7 PREVIEW 9").scan();
+    void namesAndPreview_areParsed() {
+        ScanRequest scan = partition("EPSCAN 1 + - NAMES 2 A B COUNT 7 PREVIEW 9").scan();
 
         assertThat(scan.count()).isEqualTo(7);
         assertThat(scan.previewBytes()).isEqualTo(9);
@@ -100,7 +101,7 @@ class ScanCommandTest {
     }
 
     @Test
-    void scans_numbersBeyondEveryEvent_doNotTurnNegative() {
+    void unsignedNumbersAboveLongMax_areCapped() {
         String arguments = TOO_LARGE + " " + TOO_LARGE + " COUNT " + TOO_LARGE;
 
         assertThat(partition("EPSCAN 0 " + arguments).scan())
@@ -138,19 +139,18 @@ class ScanCommandTest {
                         + "| unexpected string: expected number after COUNT, but got"
                         + " 'PARTITION_KEY'"
             })
-    void scans_misplacedWords_areRefused(String line, String problem) {
+    void invalidArguments_areRejected(String line, String problem) {
         assertThat(refusal(line)).isEqualTo(problem);
     }
 
     @Test
-    void streamVersion_keyIsTheStreamsOrAsGiven() {
+    void streamVersion_usesTheGivenOrDefaultPartitionKey() {
         assertThat(Requests.parse("ESVER s"))
                 .isEqualTo(new StreamVersion(STREAM, STREAM.defaultPartitionKey()));
         assertThat(Requests.parse("ESVER s partition_key " + SOME_UUID))
                 .isEqualTo(new StreamVersion(STREAM, SOME_KEY));
     }
 
-    /** The request of an ESCAN. */
     static ScanStream stream(String line) {
         return (ScanStream) Requests.parse(line);
     }
@@ -159,7 +159,8 @@ class ScanCommandTest {
         return (ScanPartition) Requests.parse(line);
     }
 
-    private static Scan forwards(long first, long last, long count) {
-        return new Scan(new ScanRange(first, last, /* isBackwards= */ false), count, Scan.WHOLE);
+    private static ScanRequest forwards(long first, long last, long count) {
+        return new ScanRequest(
+                new ScanRange(first, last, /* isBackwards= */ false), count, ScanRequest.WHOLE);
     }
 }

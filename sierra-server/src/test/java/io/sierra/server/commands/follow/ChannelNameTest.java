@@ -23,7 +23,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Channels of SUBSCRIBE. */
 class ChannelNameTest {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
 
@@ -47,7 +46,8 @@ class ChannelNameTest {
                 "sierra:stream:s?form=web                     | s?form=web | latest | 0",
                 "sierra:stream:*                              | *       | latest | 0"
             })
-    void stream_withOptions(String channel, String stream, String from, long window) {
+    void streamChannel_isParsedWithItsOptions(
+            String channel, String stream, String from, long window) {
         StreamId streamId = StreamId.of(stream);
 
         assertThat(command(channel))
@@ -63,7 +63,7 @@ class ChannelNameTest {
     }
 
     @Test
-    void stream_underAnotherKey() {
+    void streamChannel_acceptsAnExplicitPartitionKey() {
         SubscribeStreams command =
                 (SubscribeStreams) command("sierra:stream:s?pk=" + KEY + "&from=1");
 
@@ -77,7 +77,7 @@ class ChannelNameTest {
     }
 
     @Test
-    void partitions_asInEpsub() {
+    void partitionChannel_acceptsTheSelectorsOfEpsub() {
         assertThat(command("sierra:partition:7?from=3"))
                 .isEqualTo(
                         partitions(
@@ -109,7 +109,7 @@ class ChannelNameTest {
                 "SIERRA:ALL",
                 "x?from=1"
             })
-    void otherNames_areSilent(String channel) {
+    void unrelatedChannel_isAcceptedWithoutEvents(String channel) {
         assertThat(ChannelName.parse(utf8(channel), KeyRule.TAG))
                 .isEqualTo(new ChannelName.Silent());
     }
@@ -133,7 +133,7 @@ class ChannelNameTest {
                 "sierra:all?from= | expected number or latest after from=, but got ''",
                 "sierra:all?form=1 | expected from= or window= after '?'"
             })
-    void badValues_areRefused(String channel, String problem) {
+    void invalidOptionsOrSelectors_areRejected(String channel, String problem) {
         assertThat(refusal(utf8(channel))).isEqualTo("channel '" + channel + "': " + problem);
     }
 
@@ -149,7 +149,7 @@ class ChannelNameTest {
                 "sierra:allx | did you mean sierra:all?",
                 "sierra:al?from=0 | did you mean sierra:all?"
             })
-    void namesLikeOursThatNameNothing_areRefusedWithWhatIsMeant(String channel, String problem) {
+    void misspeltChannel_isRejectedWithAHint(String channel, String problem) {
         assertThat(refusal(utf8(channel))).isEqualTo("channel '" + channel + "': " + problem);
     }
 
@@ -161,14 +161,14 @@ class ChannelNameTest {
         "from=0&windwo=5, window=",
         "Pk=550e8400-e29b-41d4-a716-446655440000, pk="
     })
-    void misspeltOptions_areRefusedWithWhatIsMeant(String options, String meant) {
+    void misspeltOption_isRejectedWithAHint(String options, String intended) {
         assertThat(refusal(utf8("sierra:stream:s?" + options)))
-                .startsWith("channel 'sierra:stream:s?" + options + "': did you mean " + meant)
+                .startsWith("channel 'sierra:stream:s?" + options + "': did you mean " + intended)
                 .endsWith("If this text is part of the stream id, append ?from=latest");
     }
 
     @Test
-    void streamId_isCheckedAsElsewhere() {
+    void invalidStreamId_isRejected() {
         assertThat(refusal(utf8("sierra:stream:" + "x".repeat(256))))
                 .contains("stream id must be between 1 and 255 bytes in length, but got 256");
         assertThat(refusal("sierra:stream:\u00FF".getBytes(StandardCharsets.ISO_8859_1)))

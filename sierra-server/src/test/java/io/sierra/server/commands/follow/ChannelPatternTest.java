@@ -15,10 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Patterns of PSUBSCRIBE. */
 class ChannelPatternTest {
     @Test
-    void streams_areOfAllPartitions() {
+    void streamPattern_subscribesToAllPartitions() {
         ChannelPattern.Streams streams =
                 (ChannelPattern.Streams) parse("sierra:stream:order-?*?from=0&window=9");
 
@@ -28,7 +27,7 @@ class ChannelPatternTest {
     }
 
     @Test
-    void partitions_areThoseWhoseIdMatches() {
+    void partitionPattern_selectsMatchingPartitionIds() {
         ChannelPattern.Partitions partitions =
                 (ChannelPattern.Partitions) parse("sierra:partition:1*?window=3");
 
@@ -49,7 +48,7 @@ class ChannelPatternTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"*", "sierra:*", "sierra:all", "sierra:a??", "[st]ierra:al[a-l]"})
-    void whatMatchesAll_isEverything(String pattern) {
+    void patternMatchingSierraAll_selectsAllEvents(String pattern) {
         assertThat(parse(pattern))
                 .isEqualTo(
                         new ChannelPattern.Everything(
@@ -62,7 +61,7 @@ class ChannelPatternTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"", "news.*", "s*x", "__key*", "x*?from=x", "sierra:news:*", "sierra:s*"})
-    void theRest_isSilent(String pattern) {
+    void unrelatedPattern_isAcceptedWithoutEvents(String pattern) {
         assertThat(parse(pattern)).isEqualTo(new ChannelPattern.Silent());
     }
 
@@ -83,7 +82,7 @@ class ChannelPatternTest {
                 "sierra:*?form=0 | did you mean from= instead of 'form=0'? If this text is part of"
                         + " the stream id, append ?from=latest"
             })
-    void badValues_areRefused(String pattern, String problem) {
+    void invalidPatterns_areRejected(String pattern, String problem) {
         ChannelPattern parsed = parse(pattern);
 
         assertThat(parsed).isInstanceOf(ChannelPattern.Refused.class);

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.push;
 
-import static io.sierra.server.commands.push.SomeEvent.utf8;
+import static io.sierra.server.commands.push.EventFixture.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.subscription.EventFilter;
@@ -12,67 +12,67 @@ import org.junit.jupiter.api.Test;
 
 class EventMatcherTest {
     @Test
-    void nothingAskedFor_isAll() {
+    void noOptions_matchesAllEvents() {
         assertThat(EventMatcher.of(SubscriptionOptions.NONE)).isSameAs(EventFilter.ALL);
     }
 
     @Test
-    void names_areEqualOrNot() {
+    void names_mustMatchExactly() {
         EventFilter filter = EventMatcher.of(options("", "B", "Added", "", "Ünal", "A"));
 
         for (String name : new String[] {"A", "B", "Added", "Ünal", ""}) {
-            assertThat(filter.matches(SomeEvent.of("s", name))).as(name).isTrue();
+            assertThat(filter.matches(EventFixture.of("s", name))).as(name).isTrue();
         }
         for (String name : new String[] {"a", "AB", "Adde", "Addedx", "Ü", "C"}) {
-            assertThat(filter.matches(SomeEvent.of("s", name))).as(name).isFalse();
+            assertThat(filter.matches(EventFixture.of("s", name))).as(name).isFalse();
         }
     }
 
     @Test
-    void thousandNames_areAllFound() {
+    void thousandNames_allMatch() {
         String[] names = IntStream.range(0, 1000).mapToObj(i -> "name" + i).toArray(String[]::new);
         EventFilter filter = EventMatcher.of(options("", names));
 
         for (String name : names) {
-            assertThat(filter.matches(SomeEvent.of("s", name))).as(name).isTrue();
+            assertThat(filter.matches(EventFixture.of("s", name))).as(name).isTrue();
         }
-        assertThat(filter.matches(SomeEvent.of("s", "name1000"))).isFalse();
+        assertThat(filter.matches(EventFixture.of("s", "name1000"))).isFalse();
     }
 
     @Test
-    void prefix_isOfTheStreamId() {
+    void prefix_matchesTheStartOfTheStreamId() {
         EventFilter filter = EventMatcher.of(options("öl-"));
 
-        assertThat(filter.matches(SomeEvent.of("öl-1", "E"))).isTrue();
-        assertThat(filter.matches(SomeEvent.of("öl-", "E"))).isTrue();
-        assertThat(filter.matches(SomeEvent.of("öl", "E"))).isFalse();
-        assertThat(filter.matches(SomeEvent.of("xöl-1", "E"))).isFalse();
-        assertThat(filter.matches(SomeEvent.of("x".repeat(64), "E"))).isFalse();
+        assertThat(filter.matches(EventFixture.of("öl-1", "E"))).isTrue();
+        assertThat(filter.matches(EventFixture.of("öl-", "E"))).isTrue();
+        assertThat(filter.matches(EventFixture.of("öl", "E"))).isFalse();
+        assertThat(filter.matches(EventFixture.of("xöl-1", "E"))).isFalse();
+        assertThat(filter.matches(EventFixture.of("x".repeat(64), "E"))).isFalse();
     }
 
     @Test
     void namesAndPrefix_mustBothMatch() {
         EventFilter filter = EventMatcher.of(options("a", "E"));
 
-        assertThat(filter.matches(SomeEvent.of("a1", "E"))).isTrue();
-        assertThat(filter.matches(SomeEvent.of("b1", "E"))).isFalse();
-        assertThat(filter.matches(SomeEvent.of("a1", "F"))).isFalse();
+        assertThat(filter.matches(EventFixture.of("a1", "E"))).isTrue();
+        assertThat(filter.matches(EventFixture.of("b1", "E"))).isFalse();
+        assertThat(filter.matches(EventFixture.of("a1", "F"))).isFalse();
     }
 
     @Test
-    void glob_isOfTheWholeStreamId() {
+    void glob_matchesTheWholeStreamId() {
         EventFilter filter = EventMatcher.of(GlobPattern.of("a*é?"));
 
-        assertThat(filter.matches(SomeEvent.of("a-long-one-é1", "E"))).isTrue();
-        assertThat(filter.matches(SomeEvent.of("aéü", "E"))).isTrue();
-        assertThat(filter.matches(SomeEvent.of("aé", "E"))).isFalse();
+        assertThat(filter.matches(EventFixture.of("a-long-one-é1", "E"))).isTrue();
+        assertThat(filter.matches(EventFixture.of("aéü", "E"))).isTrue();
+        assertThat(filter.matches(EventFixture.of("aé", "E"))).isFalse();
     }
 
     private static SubscriptionOptions options(String prefix, String... names) {
         return new SubscriptionOptions(
                 /* caughtUp= */ false,
                 /* heartbeatMillis= */ 0,
-                Arrays.stream(names).map(SomeEvent::utf8).toList(),
+                Arrays.stream(names).map(EventFixture::utf8).toList(),
                 utf8(prefix),
                 /* json= */ false,
                 /* pushKind= */ null);

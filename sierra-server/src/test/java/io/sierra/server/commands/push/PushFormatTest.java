@@ -1,9 +1,9 @@
 package io.sierra.server.commands.push;
 
-import static io.sierra.server.commands.push.SomeEvent.ID;
-import static io.sierra.server.commands.push.SomeEvent.KEY;
-import static io.sierra.server.commands.push.SomeEvent.TRANSACTION;
-import static io.sierra.server.commands.push.SomeEvent.utf8;
+import static io.sierra.server.commands.push.EventFixture.ID;
+import static io.sierra.server.commands.push.EventFixture.KEY;
+import static io.sierra.server.commands.push.EventFixture.TRANSACTION;
+import static io.sierra.server.commands.push.EventFixture.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -20,12 +20,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Whole pushes, byte for byte. */
+/** Compares complete pushes with their expected bytes. */
 class PushFormatTest {
     private static final UUID SUBSCRIPTION =
             UUID.fromString("01234567-89ab-4def-8123-456789abcdef");
     private static final StoredEvent EVENT =
-            SomeEvent.of("s-1", utf8("E"), utf8(""), utf8("{\"a\": 1}"));
+            EventFixture.of("s-1", utf8("E"), utf8(""), utf8("{\"a\": 1}"));
 
     private static final String JSON =
             "{\"subscription_id\":\""
@@ -45,11 +45,11 @@ class PushFormatTest {
             "{\"subscription_id\":\"" + SUBSCRIPTION + "\",\"error\":\"gone \\\"away\\\"\"}";
     private static final String ERROR_BULK = "$" + ERROR_JSON.length() + "⏎" + ERROR_JSON + "⏎";
 
-    private static final Positions PARTITIONS = new SomePositions(List.of(3, 65_535), List.of());
-    private static final Positions STREAMS = new SomePositions(List.of(), List.of("a", "é"));
+    private static final Positions PARTITIONS = new FixedPositions(List.of(3, 65_535), List.of());
+    private static final Positions STREAMS = new FixedPositions(List.of(), List.of("a", "é"));
 
-    /** Partition p goes on with p + 1, a stream with 7. */
-    private record SomePositions(List<Integer> partitionIds, List<String> streamIds)
+    /** Reports the next position p + 1 for partition p, and 7 for every stream. */
+    private record FixedPositions(List<Integer> partitionIds, List<String> streamIds)
             implements Positions {
         @Override
         public int size() {
@@ -96,11 +96,11 @@ class PushFormatTest {
         PushFormat format = PushFormat.of(options(/* json= */ true, null));
 
         assertThat(resp3(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
-                .isEqualTo(">4⏎+message⏎+ID⏎:5⏎" + inShort(JSON_BULK));
+                .isEqualTo(">4⏎+message⏎+ID⏎:5⏎" + abbreviateId(JSON_BULK));
     }
 
     @Test
-    void nativeOthers_goldenBytes() {
+    void nativeCaughtUpHeartbeatAndError_goldenBytes() {
         PushFormat format = PushFormat.of(SubscriptionOptions.NONE);
 
         assertThat(resp3(out -> format.caughtUp(SUBSCRIPTION, PARTITIONS, out)))
@@ -134,11 +134,11 @@ class PushFormatTest {
         PushFormat format = PushFormat.of(options(/* json= */ true, "sierra"));
 
         assertThat(resp3(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
-                .isEqualTo(">4⏎$6⏎sierra⏎$36⏎ID⏎:5⏎" + inShort(JSON_BULK));
+                .isEqualTo(">4⏎$6⏎sierra⏎$36⏎ID⏎:5⏎" + abbreviateId(JSON_BULK));
     }
 
     @Test
-    void flatOthers_goldenBytes() {
+    void flatCaughtUpHeartbeatAndError_goldenBytes() {
         PushFormat format = PushFormat.of(options(/* json= */ true, "sierra"));
         String begin = ">4⏎$6⏎sierra⏎$36⏎ID⏎";
 
@@ -156,11 +156,11 @@ class PushFormatTest {
         String begin = "3⏎$7⏎message⏎$24⏎sierra:stream:s-1?from=0⏎";
 
         assertThat(resp3(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
-                .isEqualTo(inShort(">" + begin + JSON_BULK));
+                .isEqualTo(abbreviateId(">" + begin + JSON_BULK));
         assertThat(resp2(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
-                .isEqualTo(inShort("*" + begin + JSON_BULK));
+                .isEqualTo(abbreviateId("*" + begin + JSON_BULK));
         assertThat(resp2(out -> format.error(SUBSCRIPTION, "gone \"away\"", out)))
-                .isEqualTo(inShort("*" + begin + ERROR_BULK));
+                .isEqualTo(abbreviateId("*" + begin + ERROR_BULK));
     }
 
     @Test
@@ -174,16 +174,17 @@ class PushFormatTest {
         assertThat(resp3(out -> streams.event(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(
                         ">4⏎$8⏎pmessage⏎$16⏎sierra:stream:s*⏎$17⏎sierra:stream:s-1⏎"
-                                + inShort(JSON_BULK));
+                                + abbreviateId(JSON_BULK));
         assertThat(resp2(out -> partitions.event(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(
-                        "*4⏎$8⏎pmessage⏎$9⏎sierra:p*⏎$18⏎sierra:partition:7⏎" + inShort(JSON_BULK));
+                        "*4⏎$8⏎pmessage⏎$9⏎sierra:p*⏎$18⏎sierra:partition:7⏎"
+                                + abbreviateId(JSON_BULK));
         assertThat(resp3(out -> all.event(SUBSCRIPTION, 5, EVENT, out)))
-                .isEqualTo(">4⏎$8⏎pmessage⏎$1⏎*⏎$10⏎sierra:all⏎" + inShort(JSON_BULK));
+                .isEqualTo(">4⏎$8⏎pmessage⏎$1⏎*⏎$10⏎sierra:all⏎" + abbreviateId(JSON_BULK));
         assertThat(resp2(out -> streams.error(SUBSCRIPTION, "gone \"away\"", out)))
                 .isEqualTo(
                         "*4⏎$8⏎pmessage⏎$16⏎sierra:stream:s*⏎$16⏎sierra:stream:s*⏎"
-                                + inShort(ERROR_BULK));
+                                + abbreviateId(ERROR_BULK));
     }
 
     private static SubscriptionOptions options(boolean json, @Nullable String kind) {
@@ -207,10 +208,10 @@ class PushFormatTest {
     private static String written(Consumer<RespWriter> push, RespVersion version) {
         ByteBuf out = Unpooled.buffer(1);
         push.accept(new RespWriter(out, version));
-        return inShort(out.toString(StandardCharsets.UTF_8).replace("\r\n", "⏎"));
+        return abbreviateId(out.toString(StandardCharsets.UTF_8).replace("\r\n", "⏎"));
     }
 
-    private static String inShort(String text) {
+    private static String abbreviateId(String text) {
         return text.replace(SUBSCRIPTION.toString(), "ID");
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** redis-cli aborts if a string here is of another kind than in Redis. */
+/** Tests the RESP types in COMMAND replies. redis-cli aborts if they differ from Redis's. */
 class CommandRepliesTest {
     private static final Set<String> ARGUMENT_TYPES =
             Set.of(
@@ -36,7 +36,7 @@ class CommandRepliesTest {
 
     @ParameterizedTest
     @EnumSource
-    void docs_ofAllCommands_haveTheKindsThatRedisCliAssertsOn(RespVersion version) {
+    void docs_useTheRespTypesThatRedisCliRequires(RespVersion version) {
         ReplyNode docs = ReplyNode.of(writer -> replies.docs(List.of(), writer), version);
 
         assertThat(docs.entries()).hasSize(table.all().size());
@@ -44,7 +44,7 @@ class CommandRepliesTest {
     }
 
     @Test
-    void docs_ofAppend_showItsOptions() {
+    void docs_forEappend_listItsOptions() {
         ReplyNode docs =
                 ReplyNode.of(writer -> replies.docs(List.of("EAppend"), writer), RespVersion.RESP3);
         ReplyNode append = Objects.requireNonNull(docs.entries().get("eappend"));
@@ -96,7 +96,7 @@ class CommandRepliesTest {
 
     @ParameterizedTest
     @EnumSource
-    void commands_haveTenElementsOfTheRightKinds(RespVersion version) {
+    void commandInfo_hasTenElementsOfTheExpectedTypes(RespVersion version) {
         ReplyNode commands = ReplyNode.of(replies::commands, version);
 
         assertThat(commands.children()).hasSize(table.all().size());
@@ -104,7 +104,7 @@ class CommandRepliesTest {
     }
 
     @Test
-    void info_ofSubcommandAndUnknownCommand() {
+    void info_describesASubcommandAndReturnsNullForAnUnknownCommand() {
         ReplyNode info =
                 ReplyNode.of(
                         writer -> replies.info(List.of("CLIENT|ID", "nosuch"), writer),
@@ -127,7 +127,7 @@ class CommandRepliesTest {
     }
 
     @Test
-    void find_anyCaseAndSubcommands() {
+    void find_ignoresCaseAndResolvesSubcommands() {
         assertThat(Objects.requireNonNull(table.find("eGet")).acceptsCount(2)).isTrue();
         assertThat(Objects.requireNonNull(table.find("eget")).acceptsCount(3)).isFalse();
         assertThat(Objects.requireNonNull(table.find("eappend")).acceptsCount(9)).isTrue();

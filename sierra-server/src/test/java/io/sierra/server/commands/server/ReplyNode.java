@@ -15,15 +15,15 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A reply taken apart, with its kind.
+ * A parsed RESP reply that retains its wire type.
  *
- * @param kind the first byte of its frame
- * @param text value of a string or number
- * @param children elements; keys and values in turn for a map
+ * @param kind the type byte of the frame
+ * @param text the value of a string or number
+ * @param children the elements; for a map, alternating keys and values
  */
 record ReplyNode(char kind, String text, List<ReplyNode> children) {
 
-    /** The output of {@code reply}, exactly one frame. */
+    /** Parses the output of {@code reply}, which must be exactly one frame. */
     static ReplyNode of(Consumer<RespWriter> reply, RespVersion version) {
         ByteBuf out = Unpooled.buffer();
         reply.accept(new RespWriter(out, version));
@@ -32,7 +32,7 @@ record ReplyNode(char kind, String text, List<ReplyNode> children) {
         return node;
     }
 
-    /** Values by key, of a map or of the array that is a map in RESP2. */
+    /** Returns the entries of a map, or of the flat array that represents a map in RESP2. */
     Map<String, ReplyNode> entries() {
         return IntStream.range(0, children.size() / 2)
                 .boxed()

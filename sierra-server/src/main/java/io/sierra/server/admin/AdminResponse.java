@@ -1,0 +1,27 @@
+package io.sierra.server.admin;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * A response of the admin port.
+ *
+ * @param contentPolicy the value of the Content-Security-Policy header
+ */
+record AdminResponse(
+        HttpResponseStatus status, String contentType, byte[] body, String contentPolicy) {
+    private static final String DENY_ALL_POLICY = "default-src 'none'; frame-ancestors 'none'";
+
+    /** Creates a response whose policy forbids scripts and all other resources. */
+    AdminResponse(HttpResponseStatus status, String contentType, byte[] body) {
+        this(status, contentType, body, DENY_ALL_POLICY);
+    }
+
+    /** Creates a plain-text response of one line. */
+    static AdminResponse text(HttpResponseStatus status, String line) {
+        return new AdminResponse(
+                status,
+                "text/plain; charset=utf-8",
+                (line + System.lineSeparator()).getBytes(StandardCharsets.UTF_8));
+    }
+}

@@ -1,0 +1,73 @@
+package io.sierra.server.admin;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.sierra.cluster.Node;
+import java.io.IOException;
+
+/** Maps the paths of the admin port to responses, except for the console's WebSocket. */
+final class AdminRouter {
+    private final Node node;
+    private final MetricsEndpoint metrics;
+    private final ConsoleOriginPolicy originPolicy;
+    private final TabKeyStore keys;
+
+    AdminRouter(
+            Node node,
+            MetricsEndpoint metrics,
+            ConsoleOriginPolicy originPolicy,
+            TabKeyStore keys) {
+        this.node = node;
+        this.metrics = metrics;
+        this.originPolicy = originPolicy;
+        this.keys = keys;
+    }
+
+    /** Returns the response for a path, in a format that the request headers accept. */
+    AdminResponse page(String path, HttpHeaders headers) throws IOException {
+        String accept = headers.get(HttpHeaderNames.ACCEPT, "");
+        return switch (path) {
+            case "/health/live" -> AdminResponse.text(HttpResponseStatus.OK, "live");
+            case "/health/ready" -> {
+                String reason = ReadinessStatus.of(node).reason();
+                yield reason.isEmpty()
+                        ? AdminResponse.text(HttpResponseStatus.OK, "ready")
+                        : AdminResponse.text(HttpResponseStatus.SERVICE_UNAVAILABLE, reason);
+            }
+            case "/metrics" -> metrics.page(accept);
+            case TabKeyStore.PATH -> key(headers);
+            case "/" -> accept.contains(HttpHeaderValues.TEXT_HTML) ? console(headers) : notFound();
+            default -> {
+                AdminResponse file = ConsoleFiles.at(path);
+                yield file == null ? notFound() : file;
+            }
+        };
+    }
+
+    private AdminResponse console(HttpHeaders headers) throws IOException {
+        String refusal = originPolicy.refusalOfHost(headers);
+        return refusal == null
+                ? ConsoleFiles.indexPage()
+                : AdminResponse.text(HttpResponseStatus.FORBIDDEN, refusal);
+    }
+
+    private AdminResponse key(HttpHeaders headers) {
+        String refusal = originPolicy.refusalOfHost(headers);
+        if (refusal != null) {
+            return AdminResponse.text(HttpResponseStatus.FORBIDDEN, refusal);
+        }
+        byte[] key = keys.find(headers.get(TabKeyStore.HEADER, ""));
+        return key == null
+                ? AdminResponse.text(HttpResponseStatus.NOT_FOUND, "the saved login has expired")
+                : new AdminResponse(HttpResponseStatus.OK, "application/octet-stream", key);
+    }
+
+    private static AdminResponse notFound() {
+        return AdminResponse.text(
+                HttpResponseStatus.NOT_FOUND,
+                "not found: use /health/live, /health/ready or /metrics,"
+                        + " or open / in a browser for the web console");
+    }
+}

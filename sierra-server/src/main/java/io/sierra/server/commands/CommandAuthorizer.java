@@ -1,0 +1,46 @@
+package io.sierra.server.commands;
+
+import io.sierra.server.access.Access;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.Arguments;
+import io.sierra.storage.concurrent.OwnedBy;
+
+/** Checks the command permissions of clients whose user is restricted. */
+@OwnedBy(OwnedBy.Role.EVENT_LOOP)
+final class CommandAuthorizer {
+    private final Client client;
+
+    CommandAuthorizer(Client client) {
+        this.client = client;
+    }
+
+    /**
+     * Returns true if the request may run, or false if it is deferred until the users have loaded.
+     */
+    boolean authorizes(CommandEntry command, Arguments request) {
+        if (client.access().mustWait(command.spec(), request)) {
+            awaitUsers(command, request);
+            return false;
+        }
+        String refusal = client.access().refusal(command.spec(), request);
+        if (refusal != null) {
+            throw new RefusedException(refusal);
+        }
+        return true;
+    }
+
+    private void awaitUsers(CommandEntry command, Arguments request) {
+        Access access = client.frontEnd().access();
+        client.async()
+                .beginBlocking(() -> {
+                    boolean usersLoaded = access.awaitUsers(Access.PATIENCE_MILLIS);
+                    return () -> {
+                        if (usersLoaded) {
+                            client.handle(request);
+                        } else {
+                            client.reject(command, Access.UNKNOWN_USERS);
+                        }
+                    };
+                });
+    }
+}

@@ -1,0 +1,79 @@
+package io.sierra.server.commands.events;
+
+import io.netty.buffer.Unpooled;
+import io.sierra.server.commands.Words;
+import io.sierra.server.connection.ReadContext;
+import io.sierra.server.resp.EventReplies;
+import io.sierra.server.resp.Frames;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import java.util.function.ToLongFunction;
+
+/**
+ * The parameters of an ESCAN or EPSCAN, which reads one page of events.
+ *
+ * @param range the stream versions or partition sequences to read
+ * @param count maximum number of events, capped at 2^63 - 1; may be 0 only without a filter
+ * @param previewBytes length at which metadata and payload are truncated, or {@link #WHOLE}
+ */
+record ScanRequest(ScanRange range, long count, int previewBytes) {
+    /** The value of {@link #previewBytes} that disables truncation. */
+    static final int WHOLE = -1;
+
+    /** Bytes reserved for the reply's {@code next} field. */
+    private static final int NEXT_BYTES = 32;
+
+    ScanRequest {
+        if (count == 0 && !range.selection().isEverything()) {
+            // An empty page would return its own start as the next position, so clients would loop.
+            throw Words.invalidArgument("number 0 must not be less than 1");
+        }
+    }
+
+    /** Reads events into a page and returns the next position, or {@link ScanRange#NO_MORE}. */
+    interface PageReader {
+        long read(PageWriter page) throws IOException;
+    }
+
+    long start() {
+        return range.isBackwards() ? range.last() : range.first();
+    }
+
+    /** Writes the reply. {@code position} returns an event's position in the scanned range. */
+    void answer(
+            ReadContext context,
+            ToLongFunction<EventView> position,
+            RespWriter out,
+            PageReader pageReader)
+            throws IOException {
+        Frames events = context.newFrames();
+        try {
+            PageWriter page =
+                    new PageWriter(
+                            events,
+                            out.version(),
+                            context.pageBytes(),
+                            context.longFromBytes(),
+                            position,
+                            previewBytes);
+            long rest = pageReader.read(page);
+            long next = page.cutAt() == ScanRange.NO_MORE ? rest : page.cutAt();
+            boolean includesNext = !range.selection().isEverything();
+            if (includesNext) {
+                EventReplies.selectedPage(next, page.count(), out);
+            } else {
+                boolean more = next != ScanRange.NO_MORE;
+                EventReplies.page(more, page.count(), Unpooled.EMPTY_BUFFER, out);
+            }
+            out.reserve(events.bytes().readableBytes() + (includesNext ? NEXT_BYTES : 0));
+            out.frames(events);
+            if (includesNext) {
+                EventReplies.next(next, out);
+            }
+        } finally {
+            events.release();
+        }
+    }
+}

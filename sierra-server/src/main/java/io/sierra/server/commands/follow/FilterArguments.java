@@ -1,0 +1,68 @@
+package io.sierra.server.commands.follow;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.push.EventMatcher;
+import java.util.List;
+
+/** Parses the event filter options {@code NAMES} and {@code STREAMPREFIX}, each allowed once. */
+final class FilterArguments {
+    private static final String NAMES = "NAMES";
+    private static final String STREAMPREFIX = "STREAMPREFIX";
+    private static final int MAX_PREFIX_LENGTH_BYTES = StreamId.MAX_LENGTH_BYTES;
+
+    private final Words words;
+    private List<byte[]> names = List.of();
+    private byte[] streamPrefix = {};
+
+    FilterArguments(Words words) {
+        this.words = words;
+    }
+
+    /** Consumes {@code NAMES <n> <event name> …} and returns true if that option is next. */
+    boolean takeNames() {
+        if (!words.takeKeyword(NAMES)) {
+            return false;
+        }
+        Words.requireFirst(names.isEmpty(), "names");
+        names = words.takeEventNames(NAMES);
+        return true;
+    }
+
+    /** Consumes {@code STREAMPREFIX <prefix>} and returns true if that option is next. */
+    boolean takeStreamPrefix() {
+        if (!words.takeKeyword(STREAMPREFIX)) {
+            return false;
+        }
+        Words.requireFirst(streamPrefix.length == 0, "stream prefix");
+        byte[] prefix = words.isUtf8() ? words.takeData() : null;
+        if (prefix == null) {
+            throw words.unexpected("prefix after STREAMPREFIX");
+        }
+        if (prefix.length < 1 || prefix.length > MAX_PREFIX_LENGTH_BYTES) {
+            throw Words.invalidArgument(
+                    "stream prefix must be 1 to "
+                            + MAX_PREFIX_LENGTH_BYTES
+                            + " bytes in length, but got "
+                            + prefix.length);
+        }
+        streamPrefix = prefix;
+        return true;
+    }
+
+    /** Returns the event names in UTF-8, or an empty list for all names. */
+    List<byte[]> names() {
+        return names;
+    }
+
+    /** Returns the stream prefix in UTF-8, or an empty array for all streams. */
+    byte[] streamPrefix() {
+        return streamPrefix;
+    }
+
+    /** Returns the combined filter, which is {@link EventFilter#ALL} if no option was given. */
+    EventFilter filter() {
+        return EventMatcher.of(names, streamPrefix);
+    }
+}

@@ -1,0 +1,392 @@
+package io.sierra.server.commands.follow;
+
+import io.sierra.cluster.subscription.Positions;
+import io.sierra.server.groups.Unacknowledged;
+import io.sierra.storage.read.EventView;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.agrona.ExpandableArrayBuffer;
+import org.agrona.collections.LongArrayQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks, per partition, the events that a consumer group member has been sent and has
+ * acknowledged.
+ *
+ * <p>Uses a lock instead of an owner thread: an acknowledgement must take effect before its reply,
+ * while the subscription and group threads may both be blocked on I/O. Nothing blocks under the
+ * lock.
+ */
+final class InFlightTracker {
+    /**
+     * Progress that triggers a checkpoint. A filtered-out event counts as 1, and an acknowledged
+     * event counts as this full amount.
+     */
+    static final long CHECKPOINT_THRESHOLD = 1000;
+
+    /** How long a client has to acknowledge the events of a revoked partition. */
+    private static final long REVOCATION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final int SEQUENCE_BITS = 48;
+
+    /** The generation before the first assignment. */
+    private static final long NONE = -1;
+
+    /** An instruction from the group to this member. */
+    sealed interface GroupInstruction {
+        /**
+         * Assigns partitions, each with the sequence at which to start if it is newly assigned.
+         *
+         * @param redelivery the redelivery filters of the partitions that have one
+         */
+        record Assign(
+                SortedMap<Integer, Long> partitions,
+                long generation,
+                Map<Integer, RedeliveryFilter> redelivery)
+                implements GroupInstruction {
+            Assign(SortedMap<Integer, Long> partitions, long generation) {
+                this(partitions, generation, Map.of());
+            }
+
+            RedeliveryFilter filterOf(int partitionId) {
+                return redelivery.getOrDefault(partitionId, RedeliveryFilter.PLAIN);
+            }
+
+            /** Returns true if this assignment is equivalent to the previous assignment. */
+            boolean repeats(Assign last) {
+                return generation == last.generation
+                        && partitions.keySet().equals(last.partitions.keySet())
+                        && partitions.keySet().stream()
+                                .allMatch(id -> filterOf(id).round() == last.filterOf(id).round());
+            }
+        }
+
+        /** Revokes partitions, so that they can move to other members. */
+        record Revoke(Set<Integer> partitionIds) implements GroupInstruction {}
+    }
+
+    /**
+     * The partitions to read after an instruction.
+     *
+     * @param starts the next sequence to read, by partition
+     * @param acknowledgedEnd the first cursor that still needs an acknowledgement
+     */
+    record AssignmentChange(SortedMap<Integer, Long> starts, long acknowledgedEnd) {}
+
+    /**
+     * Describes a member that has unacknowledged events.
+     *
+     * @param sinceMillis when the wait started; reset whenever the client acknowledges an event
+     * @param acknowledgedNanos the time of the last EACK, even if it had no effect
+     */
+    record AcknowledgementWait(long sinceMillis, long sinceNanos, long acknowledgedNanos) {}
+
+    /**
+     * A consistent copy of the tracker's state.
+     *
+     * @param instructions the number of instructions applied
+     * @param reading the ids of the partitions being read
+     * @param positions the first unacknowledged sequence of each owned partition
+     * @param givenUp the positions of the revoked partitions that may now be reassigned
+     * @param moved total progress, in the units of {@link #CHECKPOINT_THRESHOLD}
+     * @param waiting null if all events are acknowledged
+     */
+    record Snapshot(
+            long generation,
+            long instructions,
+            Set<Integer> reading,
+            Map<Integer, Long> positions,
+            Map<Integer, Long> givenUp,
+            long moved,
+            @Nullable AcknowledgementWait waiting) {}
+
+    private static final class PartitionProgress {
+        final int id;
+
+        /** The next sequence to read. */
+        long next;
+
+        /** All sequences below this value are acknowledged. */
+        long acknowledged;
+
+        /** The number of events that were sent but not acknowledged. */
+        int inFlight;
+
+        RedeliveryFilter redelivery = RedeliveryFilter.PLAIN;
+
+        /**
+         * First cursor of the current redelivery round. Earlier cursors do not move the position.
+         */
+        long firstCursor;
+
+        PartitionProgress(int id) {
+            this.id = id;
+        }
+
+        boolean hasSuspects() {
+            return acknowledged < redelivery.suspectsEnd();
+        }
+    }
+
+    /** All partitions that the member has owned in this generation, by id. */
+    private final Map<Integer, PartitionProgress> partitions = new HashMap<>();
+
+    private final Map<Integer, PartitionProgress> reading = new HashMap<>();
+
+    /** Revoked partitions, with the deadline for acknowledging their in-flight events. */
+    private final Map<PartitionProgress, Long> revoked = new HashMap<>();
+
+    /** The partition id and sequence of each unacknowledged event, packed into a long. */
+    private final LongArrayQueue unacknowledged = new LongArrayQueue(Long.MIN_VALUE);
+
+    /** Partitions that may have suspected poison events, which are delivered one at a time. */
+    private final List<PartitionProgress> suspected = new ArrayList<>();
+
+    /** The stream and version of the last event sent. */
+    private final ExpandableArrayBuffer lastStream = new ExpandableArrayBuffer();
+
+    private int lastStreamLengthBytes;
+    private long lastVersion;
+
+    private long generation = NONE;
+    private long instructions;
+    private long nextCursor;
+    private long moved;
+    private long waitMillis;
+    private long waitNanos;
+    private long acknowledgedNanos = System.nanoTime();
+
+    /**
+     * Returns true if the event must be delivered. Otherwise records it as skipped.
+     *
+     * @param isWanted true if the event matches the group's filter
+     */
+    synchronized boolean shouldDeliver(EventView event, boolean isWanted) {
+        PartitionProgress partition = Objects.requireNonNull(reading.get(event.partitionId()));
+        if (isWanted && partition.redelivery.shouldDeliver(event)) {
+            return true;
+        }
+        onRead(partition, event.partitionSequence() + 1);
+        return false;
+    }
+
+    /** Returns true if another event may be sent. Suspected poison events are sent singly. */
+    synchronized boolean hasRoom() {
+        suspected.removeIf(partition -> !partition.hasSuspects());
+        return suspected.isEmpty() || unacknowledged.isEmpty();
+    }
+
+    /** Records a sent event, including its stream and version in case it must be parked. */
+    synchronized void onSent(long cursor, EventView event) {
+        onSent(cursor, event.partitionId(), event.partitionSequence());
+        lastStreamLengthBytes = event.streamIdLengthBytes();
+        lastStream.checkLimit(lastStreamLengthBytes);
+        event.copyStreamId(lastStream.byteArray(), 0);
+        lastVersion = event.streamVersion();
+    }
+
+    /** Records the position of a sent event. */
+    synchronized void onSent(long cursor, int partitionId, long sequence) {
+        assert cursor == nextCursor : "got cursor " + cursor + " instead of " + nextCursor;
+        PartitionProgress partition = Objects.requireNonNull(reading.get(partitionId));
+        if (unacknowledged.isEmpty()) {
+            beginWait();
+        }
+        unacknowledged.addLong(((long) partitionId << SEQUENCE_BITS) | sequence);
+        partition.inFlight++;
+        partition.next = sequence + 1;
+        nextCursor = cursor + 1;
+    }
+
+    /** Records how far each partition has been read, including filtered-out events. */
+    synchronized void onRead(Positions positions) {
+        positions.forEachPartition((partitionId, next) ->
+                onRead(Objects.requireNonNull(reading.get(partitionId)), next));
+    }
+
+    private void onRead(PartitionProgress partition, long next) {
+        partition.next = Math.max(partition.next, next);
+        if (partition.inFlight == 0 && next > partition.acknowledged) {
+            boolean isCatchingUp = partition.acknowledged < partition.redelivery.next();
+            moved += isCatchingUp ? CHECKPOINT_THRESHOLD : next - partition.acknowledged;
+            partition.acknowledged = next;
+        }
+    }
+
+    /** Acknowledges all events up to and including this cursor. */
+    synchronized void acknowledge(long cursor) {
+        acknowledgedNanos = System.nanoTime();
+        if (acknowledgedEnd() <= cursor) {
+            beginWait();
+        }
+        while (!unacknowledged.isEmpty() && acknowledgedEnd() <= cursor) {
+            PartitionProgress partition = partitionOf(unacknowledged.peekLong());
+            boolean isOfThisRound = acknowledgedEnd() >= partition.firstCursor;
+            long sequence = sequenceOf(unacknowledged.pollLong());
+            if (isOfThisRound) {
+                partition.acknowledged = Math.max(partition.acknowledged, sequence + 1);
+            }
+            partition.inFlight--;
+            moved += CHECKPOINT_THRESHOLD;
+            onRead(partition, partition.next); // also skip any filtered-out events after it
+        }
+    }
+
+    private PartitionProgress partitionOf(long event) {
+        return Objects.requireNonNull(partitions.get((int) (event >>> SEQUENCE_BITS)));
+    }
+
+    private static long sequenceOf(long event) {
+        return event & ((1L << SEQUENCE_BITS) - 1);
+    }
+
+    private long acknowledgedEnd() {
+        return nextCursor - unacknowledged.size();
+    }
+
+    private void beginWait() {
+        waitNanos = System.nanoTime();
+        waitMillis = System.currentTimeMillis();
+    }
+
+    /** Applies an instruction. Returns null if the partitions to read are unchanged. */
+    synchronized @Nullable AssignmentChange apply(GroupInstruction instruction) {
+        instructions++;
+        boolean hasChanged =
+                switch (instruction) {
+                    case GroupInstruction.Assign assign -> applyAssignment(assign);
+                    case GroupInstruction.Revoke(var partitionIds) -> applyRevocation(partitionIds);
+                };
+        if (!hasChanged) {
+            return null;
+        }
+        suspected.clear();
+        reading.values().stream().filter(PartitionProgress::hasSuspects).forEach(suspected::add);
+        SortedMap<Integer, Long> starts = new TreeMap<>();
+        reading.forEach((partitionId, partition) -> starts.put(partitionId, partition.next));
+        return new AssignmentChange(starts, acknowledgedEnd());
+    }
+
+    /** Applies an assignment, and returns true if the partitions to read have changed. */
+    private boolean applyAssignment(GroupInstruction.Assign instruction) {
+        SortedMap<Integer, Long> assigned = instruction.partitions();
+        boolean hasChanged = instruction.generation() != generation;
+        if (hasChanged) {
+            unacknowledged.clear();
+            partitions.clear();
+            reading.clear();
+            revoked.clear();
+            generation = instruction.generation();
+        }
+        revoked.keySet().removeIf(partition -> !assigned.containsKey(partition.id));
+        hasChanged |= reading.keySet().removeIf(known -> !assigned.containsKey(known));
+        for (Map.Entry<Integer, Long> entry : assigned.entrySet()) {
+            int partitionId = entry.getKey();
+            PartitionProgress partition =
+                    partitions.computeIfAbsent(partitionId, PartitionProgress::new);
+            RedeliveryFilter redelivery = instruction.filterOf(partitionId);
+            if (redelivery.round() != partition.redelivery.round()) {
+                reading.remove(partitionId);
+                revoked.remove(partition);
+                partition.firstCursor = nextCursor;
+            }
+            if (!reading.containsKey(partitionId) && !revoked.containsKey(partition)) {
+                partition.redelivery = redelivery;
+                partition.next = entry.getValue();
+                partition.acknowledged = entry.getValue();
+                reading.put(partitionId, partition);
+                hasChanged = true;
+            }
+        }
+        return hasChanged;
+    }
+
+    /** Revokes these partitions and reclaims any other revoked ones. Returns true on a change. */
+    private boolean applyRevocation(Set<Integer> partitionIds) {
+        boolean hasChanged = false;
+        for (PartitionProgress partition : List.copyOf(revoked.keySet())) {
+            if (!partitionIds.contains(partition.id)) { // its intended new owner has left
+                revoked.remove(partition);
+                reading.put(partition.id, partition);
+                hasChanged = true;
+            }
+        }
+        long deadline = System.nanoTime() + REVOCATION_TIMEOUT_NANOS;
+        for (int partitionId : partitionIds) {
+            PartitionProgress partition = reading.remove(partitionId);
+            if (partition != null) {
+                revoked.put(partition, deadline);
+                hasChanged = true;
+            }
+        }
+        return hasChanged;
+    }
+
+    /** Returns the redelivery round of each partition whose round is not 0. */
+    synchronized Map<Integer, Long> rounds() {
+        Map<Integer, Long> rounds = new HashMap<>();
+        for (PartitionProgress partition : partitions.values()) {
+            if (partition.redelivery.round() != 0) {
+                rounds.put(partition.id, partition.redelivery.round());
+            }
+        }
+        return rounds;
+    }
+
+    /** Returns the unacknowledged events, or none if the generation differs. */
+    synchronized Unacknowledged unacknowledged(long ofGeneration) {
+        if (ofGeneration != generation) {
+            return Unacknowledged.NONE;
+        }
+        Map<Integer, Long> ends = new HashMap<>();
+        unacknowledged.forEachLong(
+                event -> ends.merge(partitionOf(event).id, sequenceOf(event) + 1, Math::max));
+        return new Unacknowledged(ends, unacknowledged.size() == 1 ? lastEvent() : null);
+    }
+
+    /**
+     * Returns the only unacknowledged event, which is the last one sent. Returns null if its
+     * partition has restarted since, because earlier events may then be unacknowledged again.
+     */
+    private Unacknowledged.@Nullable Event lastEvent() {
+        long event = unacknowledged.peekLong();
+        PartitionProgress partition = partitionOf(event);
+        if (nextCursor <= partition.firstCursor || partition.next <= sequenceOf(event)) {
+            return null;
+        }
+        String stream = lastStream.getStringWithoutLengthUtf8(0, lastStreamLengthBytes);
+        return new Unacknowledged.Event(partition.id, sequenceOf(event), stream, lastVersion);
+    }
+
+    synchronized Snapshot snapshot() {
+        long now = System.nanoTime();
+        Map<Integer, Long> positions = new HashMap<>();
+        Map<Integer, Long> givenUp = new HashMap<>();
+        reading.forEach((id, partition) -> positions.put(id, partition.acknowledged));
+        revoked.forEach((partition, deadline) -> {
+            positions.put(partition.id, partition.acknowledged);
+            if (partition.inFlight == 0 || now - deadline >= 0) {
+                givenUp.put(partition.id, partition.acknowledged);
+            }
+        });
+        AcknowledgementWait waiting =
+                unacknowledged.isEmpty()
+                        ? null
+                        : new AcknowledgementWait(waitMillis, waitNanos, acknowledgedNanos);
+        return new Snapshot(
+                generation,
+                instructions,
+                Set.copyOf(reading.keySet()),
+                positions,
+                givenUp,
+                moved,
+                waiting);
+    }
+}

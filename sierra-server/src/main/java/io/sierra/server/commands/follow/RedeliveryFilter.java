@@ -1,0 +1,41 @@
+package io.sierra.server.commands.follow;
+
+import io.sierra.server.groups.AsideStream;
+import io.sierra.server.groups.Group.Share;
+import io.sierra.storage.read.EventView;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Selects the events of a partition to deliver during one redelivery round, which skips or retries
+ * parked streams (see {@link io.sierra.server.groups.SetAside}).
+ *
+ * @param next the first sequence to deliver for streams that are not parked
+ * @param suspectsEnd events before this sequence may be poison, and are delivered one at a time
+ * @param firstSequences the first sequence to deliver for each parked stream, by stream id
+ */
+record RedeliveryFilter(long round, long next, long suspectsEnd, Map<String, Long> firstSequences) {
+    /** Delivers all events, as many at a time as the window allows. */
+    static final RedeliveryFilter PLAIN = new RedeliveryFilter(0, 0, 0, Map.of());
+
+    static RedeliveryFilter of(Share share) {
+        Map<String, Long> firstSequences = new HashMap<>();
+        for (AsideStream stream : share.aside().streams()) {
+            boolean isRetried = stream.state() == AsideStream.State.RETURNING;
+            firstSequences.put(stream.id(), isRetried ? stream.sequence() : Long.MAX_VALUE);
+        }
+        return new RedeliveryFilter(
+                share.aside().round(), share.next(), share.aside().suspectsEnd(), firstSequences);
+    }
+
+    boolean shouldDeliver(EventView event) {
+        if (firstSequences.isEmpty()) {
+            return event.partitionSequence() >= next;
+        }
+        byte[] id = new byte[event.streamIdLengthBytes()];
+        event.copyStreamId(id, 0);
+        String stream = new String(id, StandardCharsets.UTF_8);
+        return event.partitionSequence() >= firstSequences.getOrDefault(stream, next);
+    }
+}

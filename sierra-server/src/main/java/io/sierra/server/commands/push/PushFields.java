@@ -1,0 +1,28 @@
+package io.sierra.server.commands.push;
+
+import io.sierra.cluster.subscription.Positions;
+import io.sierra.server.resp.ReplyKey;
+import io.sierra.server.resp.RespWriter;
+
+/** The push kinds and position encoding that several push formats share. */
+final class PushFields {
+    static final ReplyKey CAUGHTUP = ReplyKey.of("caughtup");
+    static final ReplyKey HEARTBEAT = ReplyKey.of("heartbeat");
+    static final ReplyKey ASSIGNED = ReplyKey.of("assigned");
+    static final ReplyKey ERROR = ReplyKey.of("error");
+
+    private PushFields() {}
+
+    /** Writes a map from partition id (integer) or stream id (bulk string) to the next position. */
+    static void positions(Positions positions, RespWriter out) {
+        out.mapHeader(positions.size());
+        positions.forEachPartition((partitionId, nextSequence) -> {
+            out.integer(partitionId);
+            out.integer(nextSequence);
+        });
+        positions.forEachStream((streamId, nextVersion) -> {
+            out.bulk(streamId);
+            out.integer(nextVersion);
+        });
+    }
+}

@@ -1,0 +1,104 @@
+package io.sierra.server.connection;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.sierra.server.resp.Frames;
+import io.sierra.storage.concurrent.OwnedBy;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Streams a reply with large values in chunks. Each chunk is read only after the socket has
+ * accepted the previous chunk, so a slow client costs one chunk of memory regardless of the event
+ * size. Nothing else may be written to the connection until the last chunk is out.
+ */
+@OwnedBy(OwnedBy.Role.EVENT_LOOP)
+final class ChunkedReplyWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkedReplyWriter.class);
+
+    private final Channel channel;
+    private final PushFlow pushFlow;
+    private final Runnable onIdle;
+    private @Nullable Frames frames;
+    private @Nullable Runnable onWritten;
+
+    /**
+     * Creates the writer for a channel.
+     *
+     * @param pushFlow determines the chunk size
+     * @param onIdle called when other replies may be written again
+     */
+    ChunkedReplyWriter(Channel channel, PushFlow pushFlow, Runnable onIdle) {
+        this.channel = channel;
+        this.pushFlow = pushFlow;
+        this.onIdle = onIdle;
+    }
+
+    /** Returns true while a reply is being streamed. */
+    boolean isBusy() {
+        return frames != null;
+    }
+
+    /**
+     * Starts streaming {@code longFrames} and takes ownership of them.
+     *
+     * @param whenWritten called when the socket has accepted all bytes or has closed
+     */
+    void send(Frames longFrames, Runnable whenWritten) {
+        frames = longFrames;
+        onWritten = whenWritten;
+        sendNext(longFrames);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the close
+    private void sendNext(Frames current) {
+        ByteBuf chunk = null;
+        try {
+            int lengthBytes = pushFlow.pieceBytes();
+            chunk = channel.alloc().buffer(lengthBytes);
+            current.writeNext(chunk, lengthBytes);
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            if (chunk != null) {
+                chunk.release();
+            }
+            // Part of the reply has been sent, so an error reply would corrupt the protocol stream.
+            LOG.warn("closing a connection: cannot send the rest of a partly sent event", e);
+            channel.close();
+            return;
+        }
+        ChannelFuture written = channel.write(chunk);
+        if (current.lengthBytes() == 0) {
+            current.release();
+            frames = null;
+            Runnable taken = Objects.requireNonNull(onWritten);
+            written.addListener(_ -> taken.run());
+        } else {
+            written.addListener(done -> onChunkWritten(current, done.isSuccess()));
+            channel.flush();
+        }
+    }
+
+    private void onChunkWritten(Frames current, boolean succeeded) {
+        if (succeeded && isBusy()) {
+            sendNext(current);
+            if (!isBusy()) {
+                // Use a new task to avoid re-entering the caller that flushed.
+                channel.eventLoop().execute(onIdle);
+            }
+        }
+    }
+
+    /** Releases the unsent data after the connection has closed. */
+    void discard() {
+        Frames unsent = frames;
+        if (unsent != null) {
+            frames = null;
+            unsent.release();
+            Objects.requireNonNull(onWritten).run();
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.sierra.server.connection;
+
+import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.storage.concurrent.OwnedBy;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when each pipelined read of a connection may start, and its watermark. A read sees the
+ * connection's earlier appends and none of its later appends, although all are in flight together.
+ *
+ * <p>A read's watermark is taken when the read is parsed, before any later append is submitted, and
+ * is then raised to cover the connection's earlier appends. The read starts when those appends have
+ * finished. Later appends need not wait, because they get higher sequences.
+ *
+ * <p>The exception is a read that is held until the leader's read index arrives. That index could
+ * include later appends, so no append is submitted while {@link #hasHeldReads} is true.
+ */
+@OwnedBy(OwnedBy.Role.EVENT_LOOP)
+final class ReadSequencer {
+    private final ArrayDeque<PendingAppend> appends = new ArrayDeque<>();
+    private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
+    private final ArrayDeque<PendingRead> ready = new ArrayDeque<>();
+
+    /**
+     * The end sequence of the finished appends, by partition. Kept only while reads are waiting.
+     */
+    private final Map<Integer, Long> ends = new HashMap<>();
+
+    /** Returns a partition's local watermark, which in a cluster can lag acknowledged appends. */
+    private final IntToLongFunction visibleEnd;
+
+    /** The number of the last submitted append. Appends are numbered from 1. */
+    private long lastSubmitted;
+
+    /** All appends up to this number have finished. */
+    private long finishedUpTo;
+
+    private int heldReads;
+
+    ReadSequencer(IntToLongFunction visibleEnd) {
+        this.visibleEnd = visibleEnd;
+    }
+
+    void onAppend(PendingAppend append) {
+        lastSubmitted++;
+        appends.add(append);
+    }
+
+    /** Adds a parsed read, with the current watermark of its partition. */
+    void onRead(PendingRead read, long watermark) {
+        read.raiseWatermark(watermark);
+        heldReads += read.isHeld() ? 1 : 0;
+        if (appends.isEmpty() && !read.isHeld()) {
+            ready.add(read);
+        } else {
+            read.waitForAppend(lastSubmitted);
+            waiting.add(read);
+        }
+    }
+
+    /** Called when a held read has received its read index. */
+    void onReleased() {
+        heldReads--;
+        releaseReads();
+    }
+
+    /** Returns true if a read is still waiting for its read index. */
+    boolean hasHeldReads() {
+        return heldReads > 0;
+    }
+
+    boolean hasAppends() {
+        return !appends.isEmpty();
+    }
+
+    /** Releases the reads whose earlier appends have all finished. */
+    void onAppendDone() {
+        PendingAppend first = appends.peek();
+        while (first != null && first.isDone()) {
+            appends.remove();
+            finishedUpTo++;
+            releaseReads(first);
+            first = appends.peek();
+        }
+    }
+
+    /** Removes and returns a read that may start, or returns null. */
+    @Nullable PendingRead pollReady() {
+        return ready.poll();
+    }
+
+    private void releaseReads(PendingAppend finished) {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        if (finished.result() instanceof Appended appended) {
+            long end = appended.firstPartitionSequence() + appended.events().size();
+            ends.merge(appended.partitionId(), end, Math::max);
+        }
+        releaseReads();
+    }
+
+    private void releaseReads() {
+        PendingRead read = waiting.peek();
+        while (read != null && read.afterAppend() <= finishedUpTo && !read.isHeld()) {
+            waiting.remove();
+            Long end = ends.get(read.partitionId());
+            if (end != null) {
+                read.raiseWatermark(Math.min(end, visibleEnd.applyAsLong(read.partitionId())));
+            }
+            ready.add(read);
+            read = waiting.peek();
+        }
+        if (waiting.isEmpty()) {
+            ends.clear();
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.sierra.server.connection;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.sierra.storage.read.LongRead;
+import io.sierra.storage.read.SharedThreads;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes reads that are long, go to other nodes, or need cold storage. Each read gets a virtual
+ * thread, so that a slow node delays no other read. Cold storage reads share a separate pool.
+ */
+final class SlowReadExecutor {
+    private static final Logger LOG = LoggerFactory.getLogger(SlowReadExecutor.class);
+
+    private final ReadExecutor executor;
+    private final MemoryBudget memory;
+    private final Semaphore permits;
+    private final ExecutorService archiveThreads;
+
+    /**
+     * Creates an executor that runs up to {@code max} concurrent reads and rejects further reads.
+     */
+    SlowReadExecutor(int max, ReadExecutor executor, MemoryBudget memory) {
+        this.executor = executor;
+        this.memory = memory;
+        this.permits = new Semaphore(max);
+        this.archiveThreads =
+                SharedThreads.newArchiveThreads(
+                        new DefaultThreadFactory("sierra-archive-reader", true), max);
+    }
+
+    /** Executes or rejects a read, and notifies its connection in either case. */
+    void submit(PendingRead read) {
+        if (permits.tryAcquire()) {
+            Thread.ofVirtual()
+                    .name("sierra-distant-read")
+                    .start(() -> {
+                        try {
+                            SharedThreads.run(() -> executeAsLongRead(read));
+                        } finally {
+                            permits.release();
+                        }
+                    });
+        } else {
+            ReaderPool.reject(read);
+        }
+    }
+
+    /** Like {@link #submit}, for a read that needs cold storage. */
+    void submitToArchive(PendingRead read) {
+        try {
+            archiveThreads.execute(() -> executeAsLongRead(read));
+        } catch (RejectedExecutionException _) {
+            ReaderPool.reject(read);
+        }
+    }
+
+    private void executeAsLongRead(PendingRead read) {
+        LongRead.run(read.connection()::hasClientLeft, () -> execute(read));
+    }
+
+    private void execute(PendingRead read) {
+        try {
+            memory.awaitRoom();
+            if (executor.execute(read) == ReadExecutor.Outcome.NEEDS_COLD_STORAGE) {
+                submitToArchive(read);
+                return;
+            }
+            CompletionQueue completions = read.connection().completions();
+            completions.completed(read);
+            completions.flush();
+        } catch (RuntimeException | Error e) {
+            LOG.error("cannot send the reply to {}", read.command().name(), e);
+        }
+    }
+
+    /** Stops the threads after the submitted reads, without waiting for them. */
+    void close() {
+        archiveThreads.shutdown();
+    }
+}

@@ -1,0 +1,73 @@
+package io.sierra.server.info;
+
+import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.EventCounts;
+import io.sierra.storage.read.EventReader;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Caches the number of streams, for callers that can neither do I/O nor wait long. */
+final class StreamCountCache {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamCountCache.class);
+    private static final byte[] NO_PREFIX = {};
+
+    /**
+     * How long to wait for a new count before using the cached value. Tests raise this timeout so
+     * that they do not depend on machine load.
+     */
+    private static final long MAX_WAIT_MILLIS = Long.getLong("sierra.countWaitMillis", 100);
+
+    private final Partitioning partitioning;
+    private final EventReader reader;
+    @Published private volatile long last;
+    @Published private volatile long lastAbsent;
+    private CompletableFuture<Void> counting = CompletableFuture.completedFuture(null);
+
+    StreamCountCache(Partitioning partitioning, EventReader reader) {
+        this.partitioning = partitioning;
+        this.reader = reader;
+    }
+
+    /** Returns the cached count, or 0 before the first count. */
+    long last() {
+        return last;
+    }
+
+    /** Returns the number of expired or lost events at the time of the last count. */
+    long lastAbsent() {
+        return lastAbsent;
+    }
+
+    /** Recounts the streams. Runs the callback, on any thread, on completion or timeout. */
+    void refresh(Runnable callback) {
+        var _ =
+                count().copy()
+                        .orTimeout(MAX_WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                        .whenComplete((_, _) -> callback.run());
+    }
+
+    /** Returns the count that is in progress, or starts a new count. */
+    private synchronized CompletableFuture<Void> count() {
+        if (counting.isDone()) {
+            counting = CompletableFuture.runAsync(this::countNow, Thread::startVirtualThread);
+        }
+        return counting;
+    }
+
+    private void countNow() {
+        long[] ends = reader.watermarks(partitioning);
+        try {
+            EventCounts counts = reader.countEvents(NO_PREFIX, EventGrouping.NONE, ends);
+            last = counts.streams();
+            lastAbsent = Math.max(0, Arrays.stream(ends).sum() - counts.events());
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("streams cannot be counted now", e);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package io.sierra.server.resp;
+
+import io.sierra.storage.read.EventView;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Encodes an event as the 11-entry map (12 if erased) of EGET, scans and subscriptions. The
+ * constant bytes between values are pre-encoded. The event is assembled in an array and copied
+ * once, which is several times faster than one buffer call per field.
+ */
+final class EventMapEncoder {
+    /** Metadata and payloads up to this size are assembled in the array with the other fields. */
+    private static final int SMALL_BYTES = 2 << 10;
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final EventMapEncoder RESP2 = new EventMapEncoder(RespVersion.RESP2);
+    private static final EventMapEncoder RESP3 = new EventMapEncoder(RespVersion.RESP3);
+    private static final ThreadLocal<AsciiArray> ARRAYS = ThreadLocal.withInitial(AsciiArray::new);
+
+    private final byte[] beforeEventId;
+    private final byte[] beforeEventIdOfErased;
+    private final byte[] beforePartitionKey;
+    private final byte[] beforePartitionId;
+    private final byte[] beforeTransactionId;
+    private final byte[] beforePartitionSequence;
+    private final byte[] beforeStreamVersion;
+    private final byte[] beforeTimestamp;
+    private final byte[] beforeStreamId;
+    private final byte[] beforeEventName;
+    private final byte[] beforeMetadata;
+    private final byte[] beforePayload;
+    private final byte[] beforeErasedName;
+
+    private EventMapEncoder(RespVersion version) {
+        boolean resp3 = version == RespVersion.RESP3;
+        String uuid = resp3 ? "+" : "$36\r\n";
+        String end = "\r\n";
+        String eventId = end + key("event_id", resp3) + uuid;
+        beforeEventId = ascii((resp3 ? "%11" : "*22") + eventId);
+        beforeEventIdOfErased = ascii((resp3 ? "%12" : "*24") + eventId);
+        beforePartitionKey = ascii(end + key("partition_key", resp3) + uuid);
+        beforePartitionId = ascii(end + key("partition_id", resp3) + ':');
+        beforeTransactionId = ascii(end + key("transaction_id", resp3) + uuid);
+        beforePartitionSequence = ascii(end + key("partition_sequence", resp3) + ':');
+        beforeStreamVersion = ascii(end + key("stream_version", resp3) + ':');
+        beforeTimestamp = ascii(end + key("timestamp", resp3) + ':');
+        beforeStreamId = ascii(end + key("stream_id", resp3) + '$');
+        beforeEventName = ascii(end + key("event_name", resp3) + '$');
+        beforeMetadata = ascii(end + key("metadata", resp3) + '$');
+        beforePayload = ascii(end + key("payload", resp3) + '$');
+        beforeErasedName = ascii(key("erased", resp3) + '$');
+    }
+
+    static EventMapEncoder of(RespVersion version) {
+        return version == RespVersion.RESP3 ? RESP3 : RESP2;
+    }
+
+    void write(EventView event, RespWriter writer) {
+        AsciiArray out = ARRAYS.get();
+        boolean isErased = event.isErased();
+        out.clear().put(isErased ? beforeEventIdOfErased : beforeEventId);
+        fixedParts(event, out);
+        names(event, out);
+        int metadataLength = event.metadataLengthBytes();
+        out.put(beforeMetadata).decimal(metadataLength).lineEnd();
+        if (metadataLength <= SMALL_BYTES) {
+            event.copyMetadata(out.array(), out.take(metadataLength));
+        } else {
+            writer.bytes(out);
+            writer.value(metadataLength, event::copyMetadata, event::keepMetadata);
+        }
+        int payloadLength = event.payloadLengthBytes();
+        out.put(beforePayload).decimal(payloadLength).lineEnd();
+        if (payloadLength <= SMALL_BYTES) {
+            event.copyPayload(out.array(), out.take(payloadLength));
+        } else {
+            writer.bytes(out);
+            writer.value(payloadLength, event::copyPayload, event::keepPayload);
+        }
+        out.lineEnd();
+        if (isErased) {
+            byte[] name = event.storedName();
+            out.put(beforeErasedName).decimal(name.length).lineEnd();
+            out.put(name).lineEnd();
+        }
+        writer.bytes(out);
+    }
+
+    private void fixedParts(EventView event, AsciiArray out) {
+        out.uuid(event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits())
+                .put(beforePartitionKey)
+                .uuid(
+                        event.partitionKeyMostSignificantBits(),
+                        event.partitionKeyLeastSignificantBits())
+                .put(beforePartitionId)
+                .decimal(event.partitionId())
+                .put(beforeTransactionId)
+                .uuid(
+                        event.transactionIdMostSignificantBits(),
+                        event.transactionIdLeastSignificantBits())
+                .put(beforePartitionSequence)
+                .decimal(event.partitionSequence())
+                .put(beforeStreamVersion)
+                .decimal(event.streamVersion())
+                .put(beforeTimestamp)
+                .decimal(Math.floorDiv(event.timestampNanos(), NANOS_PER_MILLI));
+    }
+
+    private void names(EventView event, AsciiArray out) {
+        int streamIdLength = event.streamIdLengthBytes();
+        out.put(beforeStreamId).decimal(streamIdLength).lineEnd();
+        event.copyStreamId(out.array(), out.take(streamIdLength));
+        int nameLength = event.nameLengthBytes();
+        out.put(beforeEventName).decimal(nameLength).lineEnd();
+        event.copyName(out.array(), out.take(nameLength));
+    }
+
+    private static String key(String name, boolean resp3) {
+        return resp3 ? "+" + name + "\r\n" : "$" + name.length() + "\r\n" + name + "\r\n";
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** A reusable scratch array in which an event is assembled. */
+    static final class AsciiArray {
+        /** Fits the fixed fields and keys, the longest stream id and name, and two small values. */
+        private static final int LENGTH_BYTES = 1024 + 2 * 255 + 2 * SMALL_BYTES;
+
+        private final byte[] array = new byte[LENGTH_BYTES];
+        private int lengthBytes;
+
+        AsciiArray clear() {
+            lengthBytes = 0;
+            return this;
+        }
+
+        byte[] array() {
+            return array;
+        }
+
+        int lengthBytes() {
+            return lengthBytes;
+        }
+
+        /** Reserves bytes for the caller to fill, and returns their offset. */
+        int take(int takenBytes) {
+            int offset = lengthBytes;
+            lengthBytes += takenBytes;
+            return offset;
+        }
+
+        AsciiArray put(byte[] bytes) {
+            System.arraycopy(bytes, 0, array, take(bytes.length), bytes.length);
+            return this;
+        }
+
+        AsciiArray uuid(long mostSignificantBits, long leastSignificantBits) {
+            UuidText.write(mostSignificantBits, leastSignificantBits, array, take(UuidText.LENGTH));
+            return this;
+        }
+
+        AsciiArray decimal(long value) {
+            lengthBytes = DecimalWriter.write(value, array, lengthBytes);
+            return this;
+        }
+
+        void lineEnd() {
+            array[lengthBytes++] = '\r';
+            array[lengthBytes++] = '\n';
+        }
+    }
+}
